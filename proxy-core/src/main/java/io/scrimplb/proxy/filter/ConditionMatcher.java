@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.scrimplb.proxy.http.Ascii;
@@ -32,7 +33,10 @@ final class ConditionMatcher {
     private final Condition condition;
     private final List<String> prefixes;
     private final List<String> exactPaths;
-    private final List<String> suffixes;
+    
+/** Sorted by {@link #compareEnd}, and no element ends in another. This allows a binary search. */
+private final List<String> suffixes;
+
     private final int shortestSuffix;
     private final NetworkSet clients;
 
@@ -77,8 +81,7 @@ final class ConditionMatcher {
                         ? checkedPath(path.substring(0, path.length() - 1)) + "*"
                         : checkedPath(path))
                 .toList());
-        suffixes = List.copyOf(
-                condition.suffixes().stream().map(RequestPath::bytesOf).toList());
+        suffixes = searchable(condition.suffixes());
         shortestSuffix = suffixes.stream().mapToInt(String::length).min().orElse(0);
         Map<String, SubstringSearch> searches = new HashMap<>();
         for (Map.Entry<String, List<String>> header : condition.headers().entrySet()) {
@@ -113,8 +116,10 @@ final class ConditionMatcher {
         if (fault != null) {
             throw new IllegalArgumentException("the path " + configured + " " + fault);
         }
-        return RequestPath.bytesOf(configured);
-    }
+        // Many filters can refer to the same long path, so avoid keeping a copy for each of them.
+String bytes = RequestPath.bytesOf(configured);
+return bytes.equals(configured) ? configured : bytes;
+}
 
     /**
      * Returns a copy with {@code change} applied to the path prefixes and exact paths.
@@ -214,7 +219,10 @@ final class ConditionMatcher {
         return Math.max(path.reach(prefixes), path.reach(exactPaths));
     }
 
-    boolean readsPath() {
+    /** Returns the configured condition. All {@linkplain #withPaths copies} return the same instance. */
+Condition condition() { return condition; }
+
+boolean readsPath() {
         return condition.readsPath();
     }
 
@@ -243,7 +251,7 @@ final class ConditionMatcher {
         // Repeated percent-decoding can hide a suffix, so check the other interpretations too. For example, "a%25db"
         // ends in "db" when decoded once, but not when decoded twice.
         return path.text().indexOf('%') >= 0
-                && suffixes.stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
+                && condition.suffixes().stream().anyMatch(suffix -> HexFormat.isHexDigit(suffix.charAt(0)))
                 && path.anyReading(path.text().length(), other -> anyNameHasSuffix(other, colonEndsName));
     }
 
@@ -308,13 +316,41 @@ final class ConditionMatcher {
     }
 
     private boolean hasSuffixAt(String path, int end) {
-        for (String suffix : suffixes) {
-            if (path.regionMatches(lenient, end - suffix.length(), suffix, 0, suffix.length())) {
-                return true;
-            }
-        }
-        return false;
-    }
+int low = 0;
+int high = suffixes.size();
+while (low < high) {
+int middle = (low + high) >>> 1;
+int order = compareEnd(path, end, suffixes.get(middle));
+if (order == 0) { return true; } else if (order < 0) { high = middle; } else { low = middle + 1; }
+}
+return false;
+}
+
+/** Compares backward from {@code end}, and returns 0 if the text has the suffix at that position. */
+private int compareEnd(String text, int end, String suffix) {
+for (int i = 1; i <= suffix.length(); i++) {
+int order = i > end ? -1 : folded(text.charAt(end - i)) - folded(suffix.charAt(suffix.length() - i));
+if (order != 0) { return order; }
+}
+return 0;
+}
+
+private char folded(char c) { return lenient ? Character.toLowerCase(c) : c; }
+
+/** Sorts the suffixes, and omits those that a shorter one covers, as {@code .gz} covers {@code .tar.gz}. */
+private List<String> searchable(List<String> configured) {
+List<String> sorted = new ArrayList<>();
+for (String text : configured) {
+String suffix = RequestPath.bytesOf(text);
+int at = 0;
+while (at < sorted.size() && compareEnd(suffix, suffix.length(), sorted.get(at)) > 0) { at++; }
+if (at == sorted.size() || compareEnd(suffix, suffix.length(), sorted.get(at)) != 0) {
+while (at < sorted.size() && compareEnd(sorted.get(at), sorted.get(at).length(), suffix) == 0) { sorted.remove(at); }
+sorted.add(at, suffix);
+}
+}
+return List.copyOf(sorted);
+}
 
     private boolean fitsPrefix(String path) {
         for (String prefix : prefixes) {

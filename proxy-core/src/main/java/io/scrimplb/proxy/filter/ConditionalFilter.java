@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.spec.Condition;
+import java.util.IdentityHashMap;
+import java.util.Map;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
@@ -177,9 +180,14 @@ final class ConditionalFilter implements RequestFilter {
      */
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
-        RequestFilter found = null;
-        for (Rule rule : forDestination) {
-            Verdict verdict = judge(rule, request.head(), request.client(), request.trusted(), destination);
+        // There is a rule for each rewrite, but the rules differ only in their paths. Test everything else just once,
+// because it can require a scan of the whole request.
+RequestHead head = request.head();
+if (written.when.mismatch(head, request.client(), request.trusted(), destination) != null) { return null; }
+Map<Condition, Verdict> exemptions = exemptions(head, request.client(), request.trusted(), destination);
+RequestFilter found = null;
+for (Rule rule : forDestination) {
+Verdict verdict = judgePath(rule, exemptions, destination);
             if (verdict.equals(preflight)) {
                 found = verdict.action;
             } else if (verdict.action != null) {
@@ -195,7 +203,7 @@ final class ConditionalFilter implements RequestFilter {
      */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
-        return judge(written, head, client, false, head.path()).equals(applies) ? filter : null;
+        return judge(head, client, false, head.path()).equals(applies) ? filter : null;
     }
 
     /**
@@ -220,32 +228,43 @@ final class ConditionalFilter implements RequestFilter {
 
     private Verdict judge(ParsedRequest request) {
         RequestHead head = request.head();
-        return judge(written, head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
+        return judge(head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
     }
 
-    private Verdict judge(Rule rule, RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
-        String mismatch = rule.when.mismatch(head, client, trusted, path);
-        if (mismatch != null) {
-            return new Verdict(null, mismatch);
-        }
-        // First rule out the "unless" conditions that fail regardless of the path, for example on the HTTP method.
-        // Their array elements stay null. Only the remaining conditions are tested against each way of decoding the
-        // path.
-        @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
-        int reach = rule.when.reach(path);
-        for (int i = 0; i < exemptions.length; i++) {
-            ConditionMatcher exception = rule.unless.get(i);
-            if (exception.mismatch(head, client, trusted, path) != null) {
-                continue;
-            }
-            reach = Math.max(reach, exception.reach(path));
-            if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
-                exemptions[i] = new Verdict(null, i);
-            } else if (Preflight.canRestrict(head)) {
-                exemptions[i] = preflight;
-            }
-        }
-        boolean aliasFits = rule.when.fitsAlias(path, reach);
+    private Verdict judge(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+String mismatch = written.when.mismatch(head, client, trusted, path);
+return mismatch != null ? new Verdict(null, mismatch) : judgePath(written, exemptions(head, client, trusted, path), path);
+}
+
+/**
+     * Returns the verdict of each {@code unless} condition that matches if its paths do. Conditions that fail for another
+     * reason, such as the HTTP method, are omitted.
+     */
+private Map<Condition, Verdict> exemptions(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+if (written.unless.isEmpty()) { return Map.of(); }
+Map<Condition, Verdict> exemptions = new IdentityHashMap<>(written.unless.size());
+for (int i = 0; i < written.unless.size(); i++) {
+ConditionMatcher exception = written.unless.get(i);
+if (exception.mismatch(head, client, trusted, path) != null) { continue; }
+if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
+exemptions.putIfAbsent(exception.condition(), new Verdict(null, i));
+} else if (Preflight.canRestrict(head)) {
+exemptions.put(exception.condition(), preflight);
+}
+}
+return exemptions;
+}
+
+/** Tests the paths of a rule against each way of decoding the request's path. */
+private Verdict judgePath(Rule rule, Map<Condition, Verdict> candidates, RequestPath path) {
+@Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
+int reach = rule.when.reach(path);
+for (int i = 0; i < exemptions.length; i++) {
+ConditionMatcher exception = rule.unless.get(i);
+exemptions[i] = candidates.get(exception.condition());
+if (exemptions[i] != null) { reach = Math.max(reach, exception.reach(path)); }
+}
+boolean aliasFits = rule.when.fitsAlias(path, reach);
         Verdict verdict = judge(rule, exemptions, path.decoded(), aliasFits);
         return path.anyReading(reach, reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
                 ? undecided

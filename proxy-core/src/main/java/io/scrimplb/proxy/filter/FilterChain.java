@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import java.util.Optional;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -47,7 +48,7 @@ public final class FilterChain {
 
     /**
      * Maximum total number of path suffixes in the filter conditions of one route. The limit bounds the work per
-     * request, because each suffix is compared with every segment of the path.
+     * request, because the suffixes are searched for every segment of the path.
      */
     static final int MAX_SUFFIXES = 128;
 
@@ -62,6 +63,12 @@ public final class FilterChain {
      * its rewritten forms, so the work grows with this product.
      */
     static final int MAX_REWRITTEN_PATHS = 4096;
+
+/** The per-route limit on the heap for the rewritten forms of protected paths, which can be long. */
+private static final int MAX_REWRITTEN_BYTES = 2 << 20;
+
+/** The heap for one rewritten form of a path, excluding its characters: a string, two lists and a matcher. */
+private static final int REWRITTEN_PATH_BYTES = 200;
 
     /**
      * A child load balancer may have rewrite rules that we do not know. We assume that such a rule changes at most the
@@ -180,10 +187,12 @@ public final class FilterChain {
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
         boolean knowsAllRewrites = true;
+List<LocalContent.Replacement> ofChildren = List.of();
         if (!children.isEmpty()) {
             LocalContent.Rewrites below = ChildRewrites.below(ordered, children);
             rewrites.addAll(ChildRewrites.compile(below));
             knowsAllRewrites = below.complete();
+ofChildren = below.replacements();
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
@@ -195,6 +204,9 @@ public final class FilterChain {
                             + " application");
         }
         checkSize(ordered, rewrites.size());
+if (rewrittenPathBytes(ordered, ofChildren) > MAX_REWRITTEN_BYTES) {
+throw new IllegalArgumentException("the rewritten forms of the protected paths need more than " + (MAX_REWRITTEN_BYTES >> 20) + " MiB; shorten the paths, or split the application");
+}
         List<RequestFilter> filters = new ArrayList<>(specs.size());
         Map<FilterSpec, Integer> seen = new HashMap<>();
         for (FilterSpec spec : ordered) {
@@ -250,9 +262,53 @@ public final class FilterChain {
         return spec.unconditional() instanceof RespondSpec ? 1 : spec.unconditional() instanceof RewriteSpec ? 2 : 0;
     }
 
-    private static void checkSize(List<FilterSpec> specs, int rewrites) {
+    /**
+     * Estimates the heap in bytes that a chain needs for the rewritten forms of its protected paths. Unlike the rest of a
+     * chain, this is not proportional to the size of the specs.
+     *
+     * @param content what an endpoint has announced, which includes the rewrites of a child load balancer
+     */
+public static long rewrittenPathBytes(List<FilterSpec> specs, Optional<LocalContent> content) {
+if (content.isEmpty() || content.get().rewrites().isEmpty()) { return rewrittenPathBytes(specs, List.of()); }
+List<FilterSpec> bound = specs.stream().map(spec -> spec.map(filter -> filter instanceof RewriteSpec rewrite ? rewrite.orWith(List.of("/")) : filter)).toList();
+return rewrittenPathBytes(specs, ChildRewrites.withCombinations(bound, content.get().rewrites().get()).replacements());
+}
+
+private static long rewrittenPathBytes(List<FilterSpec> specs, List<LocalContent.Replacement> ofChildren) {
+int rewrites = ofChildren.size();
+long targetChars = 0;
+for (LocalContent.Replacement replacement : ofChildren) { targetChars += replacement.to().length(); }
+for (FilterSpec spec : specs) {
+if (spec.unconditional() instanceof RewriteSpec rewrite && !rewrite.whole() && !rewrite.path().isEmpty()) {
+rewrites++;
+targetChars += rewrite.path().length();
+}
+}
+long bytes = 0;
+if (rewrites > 0) {
+for (String path : protectedPaths(specs)) {
+// ConditionalFilter keeps up to two copies of a path for each rewrite.
+bytes += 2 * (targetChars + (long) rewrites * (REWRITTEN_PATH_BYTES + path.length()));
+}
+}
+return bytes;
+}
+
+/** Returns the paths in the conditions of all protective filters. */
+private static List<String> protectedPaths(List<FilterSpec> specs) {
+List<String> paths = new ArrayList<>();
+for (FilterSpec spec : specs) {
+if (spec instanceof ConditionalSpec conditional && spec.protection() != FilterSpec.Protection.NONE) {
+List<Condition> conditions = new ArrayList<>(conditional.unless());
+conditions.add(conditional.when());
+for (Condition condition : conditions) { paths.addAll(condition.paths()); paths.addAll(condition.exactPaths()); }
+}
+}
+return paths;
+}
+
+private static void checkSize(List<FilterSpec> specs, int rewrites) {
         int edits = 0;
-        long protectedPaths = 0;
         List<Condition> conditions = new ArrayList<>();
         for (FilterSpec spec : specs) {
             if (spec.unconditional() instanceof HeadersSpec headers) {
@@ -261,13 +317,7 @@ public final class FilterChain {
             if (spec instanceof ConditionalSpec conditional) {
                 conditions.add(conditional.when());
                 conditions.addAll(conditional.unless());
-                if (spec.protection() != FilterSpec.Protection.NONE) {
-                    protectedPaths += Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
-                            .mapToInt(condition -> condition.paths().size()
-                                    + condition.exactPaths().size())
-                            .sum();
                 }
-            }
         }
         if (edits > MAX_HEADER_EDITS) {
             throw new IllegalArgumentException("the filters change more than " + MAX_HEADER_EDITS + " headers");
@@ -288,7 +338,7 @@ public final class FilterChain {
                     "the header values with * at both ends have more than " + MAX_SUBSTRING_CHARS
                             + " characters, with each list rounded up to a multiple of 64; shorten or combine the lists");
         }
-        if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
+        if ((long) protectedPaths(specs).size() * rewrites > MAX_REWRITTEN_PATHS) {
             throw new IllegalArgumentException(
                     "every rewrite must be checked against every protected path, and there are more than "
                             + MAX_REWRITTEN_PATHS + " combinations; split the application");

@@ -19,6 +19,12 @@ import org.jspecify.annotations.Nullable;
 public final class RewrittenTarget implements ResponseStage {
     private static final String SET_COOKIE = "Set-Cookie";
 
+/**
+     * Maximum number of bytes that restored prefixes may add to the cookies of one response. A cookie that does not fit is
+     * dropped. Without this limit, a long prefix could be copied thousands of times.
+     */
+private static final int MAX_COOKIE_GROWTH_BYTES = 16 * 1024;
+
     /** Scheme, authority, path and the rest of a URL (RFC 3986, B). */
     private static final Pattern URL =
             Pattern.compile("(?:((?i:https?:)?//)([^/?#]*))?(/[^?#]*)?([?#].*)?", Pattern.DOTALL);
@@ -28,6 +34,7 @@ public final class RewrittenTarget implements ResponseStage {
     private @Nullable String host;
     private @Nullable RequestPath path;
     private boolean preflight;
+private int cookieGrowthBytes;
 
     /**
      * A rewrite from {@code /shop} to {@code /app} sets {@code outside} to "/shop" and {@code inside} to "/app". The
@@ -112,7 +119,7 @@ public final class RewrittenTarget implements ResponseStage {
                 .filter(one -> one.is(SET_COOKIE))
                 .map(HttpHeader::value)
                 .toList();
-        List<String> mapped = cookies.stream().map(this::cookie).toList();
+        List<String> mapped = cookies.stream().map(this::cookie).filter(Objects::nonNull).toList();
         if (!mapped.equals(cookies)) {
             response.edit(HeaderEdit.remove(SET_COOKIE));
             mapped.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie)));
@@ -167,7 +174,8 @@ public final class RewrittenTarget implements ResponseStage {
         return "/" + mapped.replaceFirst("^[/\\\\\\s]+", "");
     }
 
-    private String cookie(String sent) {
+    /** Returns the cookie for the client, or null if it exceeds {@link #MAX_COOKIE_GROWTH_BYTES}. */
+private @Nullable String cookie(String sent) {
         List<String> parts = new ArrayList<>(List.of(sent.split(";", -1)));
         // Browsers accept a cookie with the __Host- prefix only if its path is / (RFC 6265bis, 4.1.3.2), so that path
         // must not be changed.
@@ -177,6 +185,8 @@ public final class RewrittenTarget implements ResponseStage {
             String value = attribute.length == 2 ? attribute[1].strip() : "";
             if (attribute[0].strip().equalsIgnoreCase("Path") && value.startsWith("/") && !forWholeHost) {
                 String mapped = outsidePath(value);
+cookieGrowthBytes += Math.max(0, mapped.length() - value.length());
+if (cookieGrowthBytes > MAX_COOKIE_GROWTH_BYTES) { return null; }
                 // If the application is published under "/app", its cookie path "/" maps to "/app/". Drop the trailing
                 // slash, or the browser would not send the cookie for "/app" itself.
                 parts.set(

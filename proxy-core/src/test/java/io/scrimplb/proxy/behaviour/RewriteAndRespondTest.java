@@ -1,5 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.Condition;
+import java.util.stream.IntStream;
+import java.util.Arrays;
+import org.junit.jupiter.api.Timeout;
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -254,4 +260,29 @@ class RewriteAndRespondTest {
 
         assertThat(get("/.well-known/%61cme-challenge/token").status()).isEqualTo(404);
     }
+
+@Test
+void aLongPrefixCannotMultiplyTheSizeOfCookies() throws IOException {
+String prefix = "/" + "p".repeat(1000);
+start(rewrite(prefix, "/", ""));
+
+RawResponse response = get(prefix + "/", "X-Send: Set-Cookie: first=1; Path=/", "X-Send: Set-Cookie: huge=1" + ";Path=/".repeat(20));
+
+assertThat(response.head().all("Set-Cookie")).containsExactly("first=1; Path=" + prefix);
+}
+
+/** Scanning the path again for each rewrite and each suffix would take seconds for every request. */
+@Test
+@Timeout(30)
+void rewritesDoNotMultiplyTheCostOfConditions() throws IOException {
+List<String> none = List.of();
+List<String> suffixes = IntStream.range(0, 128).mapToObj(Integer::toString).toList();
+FilterSpec[] filters = new FilterSpec[200];
+Arrays.setAll(filters, i -> rewrite("/", "/r" + i, ""));
+filters[0] = new ConditionalSpec(new Condition(none, List.of("/x"), none, suffixes, none, none, Map.of()), List.of(), new DenySpec(List.of("0.0.0.0/0")));
+start(filters);
+
+for (int i = 0; i < 30; i++) { assertThat(get("/z".repeat(15_000)).status()).isEqualTo(200); }
+assertThat(get("/x/a127").status()).isEqualTo(403);
+}
 }

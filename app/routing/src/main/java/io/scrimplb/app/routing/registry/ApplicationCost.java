@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -62,6 +63,7 @@ record ApplicationCost(int loops) {
     long endpoint(Offer.Terms terms) {
         return endpoint()
                 + settings(terms.written())
++ rewrittenPaths(terms)
                 + (long) terms.definedIn().length() * Character.BYTES
                 + tenant(terms.branch())
                 + (long) terms.connection().tls().authorities().size() * AUTHORITY;
@@ -96,7 +98,12 @@ record ApplicationCost(int loops) {
         return tenant == null ? 0 : (long) tenant.toString().length() * ROUTE_PER_CHAR;
     }
 
-    static long settings(@Nullable String text) {
+    /** Returns the heap cost in bytes of combining each rewrite with each protected path. */
+static long rewrittenPaths(Offer.Terms terms) {
+return terms.settings().isEmpty() ? 0 : FilterChain.rewrittenPathBytes(terms.settings().get().filters(), terms.content());
+}
+
+static long settings(@Nullable String text) {
         if (text == null) {
             return 0;
         }

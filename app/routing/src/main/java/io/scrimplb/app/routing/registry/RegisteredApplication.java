@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
@@ -749,8 +750,7 @@ final class RegisteredApplication implements Cloneable {
             lastSettingsBytes = availableOffers().stream()
                     .map(offer -> offer.terms().written())
                     .distinct()
-                    .mapToLong(ApplicationCost::settings)
-                    .sum();
+                    .mapToLong(ApplicationCost::settings).sum() + FilterChain.rewrittenPathBytes(lastFilters, Optional.empty());
         });
         return this;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.membership.ApplicationOptions;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -324,4 +325,20 @@ class RegistryQuotaTest {
         cluster.limited("guest", TOKEN, http("new", "new.example.com"));
         assertThat(cluster.registry.plan().certificateHosts().keySet()).doesNotContain("new.example.com");
     }
+
+private static Application withSettings(String name, String settings) {
+return http(name, name + ".example.com").withOptions(ApplicationOptions.NONE.withSettings(settings.replace('\'', '"')));
+}
+
+@Test
+void theRewrittenFormsOfProtectedPathsCountTowardTheQuota() {
+TestCluster cluster = withRoomFor(30);
+String protection = "{'deny':'192.0.2.1','unless':{'paths':" + IntStream.range(0, 100).mapToObj(i -> "'/" + i + "'").toList() + "}}";
+String rewrite = ",{'rewrite':{'path':'/r'}}";
+
+cluster.limited("guest", TOKEN, withSettings("large", "{'filters':[" + protection + rewrite.repeat(30) + "]}"), withSettings("small", "{'filters':[" + protection + rewrite + "]}"));
+
+assertThat(hosts(cluster, "large")).isZero();
+assertThat(hosts(cluster, "small")).isOne();
+}
 }
