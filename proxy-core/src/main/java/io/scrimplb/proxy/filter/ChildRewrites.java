@@ -73,10 +73,10 @@ public final class ChildRewrites {
             }
         }
         return withCombinations(filters, limited(all.stream(), complete, Integer.MAX_VALUE));
-}
+    }
 
-/** Adds to the rewrites of children their combinations with the rewrites in {@code filters}. */
-static Rewrites withCombinations(List<FilterSpec> filters, Rewrites announced) {
+    /** Adds to the rewrites of children their combinations with the rewrites in {@code filters}. */
+    static Rewrites withCombinations(List<FilterSpec> filters, Rewrites announced) {
         Stream<Replacement> combined = replacements(filters)
                 .flatMap(first -> announced.replacements().stream().flatMap(next -> combine(first, next)));
         return limited(

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.filter;
 
-import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.scrimplb.proxy.http.Ascii;
@@ -13,6 +12,7 @@ import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.transport.NetworkSet;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -33,9 +33,9 @@ final class ConditionMatcher {
     private final Condition condition;
     private final List<String> prefixes;
     private final List<String> exactPaths;
-    
-/** Sorted by {@link #compareEnd}, and no element ends in another. This allows a binary search. */
-private final List<String> suffixes;
+
+    /** Sorted by {@link #compareEnd}, and no element ends in another. This allows a binary search. */
+    private final List<String> suffixes;
 
     private final int shortestSuffix;
     private final NetworkSet clients;
@@ -117,9 +117,9 @@ private final List<String> suffixes;
             throw new IllegalArgumentException("the path " + configured + " " + fault);
         }
         // Many filters can refer to the same long path, so avoid keeping a copy for each of them.
-String bytes = RequestPath.bytesOf(configured);
-return bytes.equals(configured) ? configured : bytes;
-}
+        String bytes = RequestPath.bytesOf(configured);
+        return bytes.equals(configured) ? configured : bytes;
+    }
 
     /**
      * Returns a copy with {@code change} applied to the path prefixes and exact paths.
@@ -220,9 +220,11 @@ return bytes.equals(configured) ? configured : bytes;
     }
 
     /** Returns the configured condition. All {@linkplain #withPaths copies} return the same instance. */
-Condition condition() { return condition; }
+    Condition condition() {
+        return condition;
+    }
 
-boolean readsPath() {
+    boolean readsPath() {
         return condition.readsPath();
     }
 
@@ -316,41 +318,56 @@ boolean readsPath() {
     }
 
     private boolean hasSuffixAt(String path, int end) {
-int low = 0;
-int high = suffixes.size();
-while (low < high) {
-int middle = (low + high) >>> 1;
-int order = compareEnd(path, end, suffixes.get(middle));
-if (order == 0) { return true; } else if (order < 0) { high = middle; } else { low = middle + 1; }
-}
-return false;
-}
+        int low = 0;
+        int high = suffixes.size();
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            int order = compareEnd(path, end, suffixes.get(middle));
+            if (order == 0) {
+                return true;
+            } else if (order < 0) {
+                high = middle;
+            } else {
+                low = middle + 1;
+            }
+        }
+        return false;
+    }
 
-/** Compares backward from {@code end}, and returns 0 if the text has the suffix at that position. */
-private int compareEnd(String text, int end, String suffix) {
-for (int i = 1; i <= suffix.length(); i++) {
-int order = i > end ? -1 : folded(text.charAt(end - i)) - folded(suffix.charAt(suffix.length() - i));
-if (order != 0) { return order; }
-}
-return 0;
-}
+    /** Compares backward from {@code end}, and returns 0 if the text has the suffix at that position. */
+    private int compareEnd(String text, int end, String suffix) {
+        for (int i = 1; i <= suffix.length(); i++) {
+            int order = i > end ? -1 : folded(text.charAt(end - i)) - folded(suffix.charAt(suffix.length() - i));
+            if (order != 0) {
+                return order;
+            }
+        }
+        return 0;
+    }
 
-private char folded(char c) { return lenient ? Character.toLowerCase(c) : c; }
+    private char folded(char c) {
+        return lenient ? Character.toLowerCase(c) : c;
+    }
 
-/** Sorts the suffixes, and omits those that a shorter one covers, as {@code .gz} covers {@code .tar.gz}. */
-private List<String> searchable(List<String> configured) {
-List<String> sorted = new ArrayList<>();
-for (String text : configured) {
-String suffix = RequestPath.bytesOf(text);
-int at = 0;
-while (at < sorted.size() && compareEnd(suffix, suffix.length(), sorted.get(at)) > 0) { at++; }
-if (at == sorted.size() || compareEnd(suffix, suffix.length(), sorted.get(at)) != 0) {
-while (at < sorted.size() && compareEnd(sorted.get(at), sorted.get(at).length(), suffix) == 0) { sorted.remove(at); }
-sorted.add(at, suffix);
-}
-}
-return List.copyOf(sorted);
-}
+    /** Sorts the suffixes, and omits those that a shorter one covers, as {@code .gz} covers {@code .tar.gz}. */
+    private List<String> searchable(List<String> configured) {
+        List<String> sorted = new ArrayList<>();
+        for (String text : configured) {
+            String suffix = RequestPath.bytesOf(text);
+            int at = 0;
+            while (at < sorted.size() && compareEnd(suffix, suffix.length(), sorted.get(at)) > 0) {
+                at++;
+            }
+            if (at == sorted.size() || compareEnd(suffix, suffix.length(), sorted.get(at)) != 0) {
+                while (at < sorted.size()
+                        && compareEnd(sorted.get(at), sorted.get(at).length(), suffix) == 0) {
+                    sorted.remove(at);
+                }
+                sorted.add(at, suffix);
+            }
+        }
+        return List.copyOf(sorted);
+    }
 
     private boolean fitsPrefix(String path) {
         for (String prefix : prefixes) {

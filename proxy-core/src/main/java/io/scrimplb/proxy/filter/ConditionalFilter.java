@@ -1,15 +1,15 @@
 package io.scrimplb.proxy.filter;
 
-import io.scrimplb.proxy.spec.Condition;
-import java.util.IdentityHashMap;
-import java.util.Map;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -181,13 +181,15 @@ final class ConditionalFilter implements RequestFilter {
     @Nullable
     RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
         // There is a rule for each rewrite, but the rules differ only in their paths. Test everything else just once,
-// because it can require a scan of the whole request.
-RequestHead head = request.head();
-if (written.when.mismatch(head, request.client(), request.trusted(), destination) != null) { return null; }
-Map<Condition, Verdict> exemptions = exemptions(head, request.client(), request.trusted(), destination);
-RequestFilter found = null;
-for (Rule rule : forDestination) {
-Verdict verdict = judgePath(rule, exemptions, destination);
+        // because it can require a scan of the whole request.
+        RequestHead head = request.head();
+        if (written.when.mismatch(head, request.client(), request.trusted(), destination) != null) {
+            return null;
+        }
+        Map<Condition, Verdict> exemptions = exemptions(head, request.client(), request.trusted(), destination);
+        RequestFilter found = null;
+        for (Rule rule : forDestination) {
+            Verdict verdict = judgePath(rule, exemptions, destination);
             if (verdict.equals(preflight)) {
                 found = verdict.action;
             } else if (verdict.action != null) {
@@ -232,39 +234,48 @@ Verdict verdict = judgePath(rule, exemptions, destination);
     }
 
     private Verdict judge(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
-String mismatch = written.when.mismatch(head, client, trusted, path);
-return mismatch != null ? new Verdict(null, mismatch) : judgePath(written, exemptions(head, client, trusted, path), path);
-}
+        String mismatch = written.when.mismatch(head, client, trusted, path);
+        return mismatch != null
+                ? new Verdict(null, mismatch)
+                : judgePath(written, exemptions(head, client, trusted, path), path);
+    }
 
-/**
+    /**
      * Returns the verdict of each {@code unless} condition that matches if its paths do. Conditions that fail for another
      * reason, such as the HTTP method, are omitted.
      */
-private Map<Condition, Verdict> exemptions(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
-if (written.unless.isEmpty()) { return Map.of(); }
-Map<Condition, Verdict> exemptions = new IdentityHashMap<>(written.unless.size());
-for (int i = 0; i < written.unless.size(); i++) {
-ConditionMatcher exception = written.unless.get(i);
-if (exception.mismatch(head, client, trusted, path) != null) { continue; }
-if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
-exemptions.putIfAbsent(exception.condition(), new Verdict(null, i));
-} else if (Preflight.canRestrict(head)) {
-exemptions.put(exception.condition(), preflight);
-}
-}
-return exemptions;
-}
+    private Map<Condition, Verdict> exemptions(
+            RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+        if (written.unless.isEmpty()) {
+            return Map.of();
+        }
+        Map<Condition, Verdict> exemptions = new IdentityHashMap<>(written.unless.size());
+        for (int i = 0; i < written.unless.size(); i++) {
+            ConditionMatcher exception = written.unless.get(i);
+            if (exception.mismatch(head, client, trusted, path) != null) {
+                continue;
+            }
+            if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
+                exemptions.putIfAbsent(exception.condition(), new Verdict(null, i));
+            } else if (Preflight.canRestrict(head)) {
+                exemptions.put(exception.condition(), preflight);
+            }
+        }
+        return exemptions;
+    }
 
-/** Tests the paths of a rule against each way of decoding the request's path. */
-private Verdict judgePath(Rule rule, Map<Condition, Verdict> candidates, RequestPath path) {
-@Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
-int reach = rule.when.reach(path);
-for (int i = 0; i < exemptions.length; i++) {
-ConditionMatcher exception = rule.unless.get(i);
-exemptions[i] = candidates.get(exception.condition());
-if (exemptions[i] != null) { reach = Math.max(reach, exception.reach(path)); }
-}
-boolean aliasFits = rule.when.fitsAlias(path, reach);
+    /** Tests the paths of a rule against each way of decoding the request's path. */
+    private Verdict judgePath(Rule rule, Map<Condition, Verdict> candidates, RequestPath path) {
+        @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
+        int reach = rule.when.reach(path);
+        for (int i = 0; i < exemptions.length; i++) {
+            ConditionMatcher exception = rule.unless.get(i);
+            exemptions[i] = candidates.get(exception.condition());
+            if (exemptions[i] != null) {
+                reach = Math.max(reach, exception.reach(path));
+            }
+        }
+        boolean aliasFits = rule.when.fitsAlias(path, reach);
         Verdict verdict = judge(rule, exemptions, path.decoded(), aliasFits);
         return path.anyReading(reach, reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
                 ? undecided

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.filter;
 
-import java.util.Optional;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -27,9 +26,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Filters in the order in which they are applied. Immutable. */
@@ -64,11 +63,11 @@ public final class FilterChain {
      */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
-/** The per-route limit on the heap for the rewritten forms of protected paths, which can be long. */
-private static final int MAX_REWRITTEN_BYTES = 2 << 20;
+    /** The per-route limit on the heap for the rewritten forms of protected paths, which can be long. */
+    private static final int MAX_REWRITTEN_BYTES = 2 << 20;
 
-/** The heap for one rewritten form of a path, excluding its characters: a string, two lists and a matcher. */
-private static final int REWRITTEN_PATH_BYTES = 200;
+    /** The heap for one rewritten form of a path, excluding its characters: a string, two lists and a matcher. */
+    private static final int REWRITTEN_PATH_BYTES = 200;
 
     /**
      * A child load balancer may have rewrite rules that we do not know. We assume that such a rule changes at most the
@@ -187,12 +186,12 @@ private static final int REWRITTEN_PATH_BYTES = 200;
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
         boolean knowsAllRewrites = true;
-List<LocalContent.Replacement> ofChildren = List.of();
+        List<LocalContent.Replacement> ofChildren = List.of();
         if (!children.isEmpty()) {
             LocalContent.Rewrites below = ChildRewrites.below(ordered, children);
             rewrites.addAll(ChildRewrites.compile(below));
             knowsAllRewrites = below.complete();
-ofChildren = below.replacements();
+            ofChildren = below.replacements();
         }
         if (!knowsAllRewrites && ordered.stream().anyMatch(FilterChain::protectsPaths)) {
             throw new IllegalArgumentException(
@@ -204,9 +203,10 @@ ofChildren = below.replacements();
                             + " application");
         }
         checkSize(ordered, rewrites.size());
-if (rewrittenPathBytes(ordered, ofChildren) > MAX_REWRITTEN_BYTES) {
-throw new IllegalArgumentException("the rewritten forms of the protected paths need more than " + (MAX_REWRITTEN_BYTES >> 20) + " MiB; shorten the paths, or split the application");
-}
+        if (rewrittenPathBytes(ordered, ofChildren) > MAX_REWRITTEN_BYTES) {
+            throw new IllegalArgumentException("the rewritten forms of the protected paths need more than "
+                    + (MAX_REWRITTEN_BYTES >> 20) + " MiB; shorten the paths, or split the application");
+        }
         List<RequestFilter> filters = new ArrayList<>(specs.size());
         Map<FilterSpec, Integer> seen = new HashMap<>();
         for (FilterSpec spec : ordered) {
@@ -268,46 +268,61 @@ throw new IllegalArgumentException("the rewritten forms of the protected paths n
      *
      * @param content what an endpoint has announced, which includes the rewrites of a child load balancer
      */
-public static long rewrittenPathBytes(List<FilterSpec> specs, Optional<LocalContent> content) {
-if (content.isEmpty() || content.get().rewrites().isEmpty()) { return rewrittenPathBytes(specs, List.of()); }
-List<FilterSpec> bound = specs.stream().map(spec -> spec.map(filter -> filter instanceof RewriteSpec rewrite ? rewrite.orWith(List.of("/")) : filter)).toList();
-return rewrittenPathBytes(specs, ChildRewrites.withCombinations(bound, content.get().rewrites().get()).replacements());
-}
+    public static long rewrittenPathBytes(List<FilterSpec> specs, Optional<LocalContent> content) {
+        if (content.isEmpty() || content.get().rewrites().isEmpty()) {
+            return rewrittenPathBytes(specs, List.of());
+        }
+        List<FilterSpec> bound = specs.stream()
+                .map(spec -> spec.map(
+                        filter -> filter instanceof RewriteSpec rewrite ? rewrite.orWith(List.of("/")) : filter))
+                .toList();
+        return rewrittenPathBytes(
+                specs,
+                ChildRewrites.withCombinations(bound, content.get().rewrites().get())
+                        .replacements());
+    }
 
-private static long rewrittenPathBytes(List<FilterSpec> specs, List<LocalContent.Replacement> ofChildren) {
-int rewrites = ofChildren.size();
-long targetChars = 0;
-for (LocalContent.Replacement replacement : ofChildren) { targetChars += replacement.to().length(); }
-for (FilterSpec spec : specs) {
-if (spec.unconditional() instanceof RewriteSpec rewrite && !rewrite.whole() && !rewrite.path().isEmpty()) {
-rewrites++;
-targetChars += rewrite.path().length();
-}
-}
-long bytes = 0;
-if (rewrites > 0) {
-for (String path : protectedPaths(specs)) {
-// ConditionalFilter keeps up to two copies of a path for each rewrite.
-bytes += 2 * (targetChars + (long) rewrites * (REWRITTEN_PATH_BYTES + path.length()));
-}
-}
-return bytes;
-}
+    private static long rewrittenPathBytes(List<FilterSpec> specs, List<LocalContent.Replacement> ofChildren) {
+        int rewrites = ofChildren.size();
+        long targetChars = 0;
+        for (LocalContent.Replacement replacement : ofChildren) {
+            targetChars += replacement.to().length();
+        }
+        for (FilterSpec spec : specs) {
+            if (spec.unconditional() instanceof RewriteSpec rewrite
+                    && !rewrite.whole()
+                    && !rewrite.path().isEmpty()) {
+                rewrites++;
+                targetChars += rewrite.path().length();
+            }
+        }
+        long bytes = 0;
+        if (rewrites > 0) {
+            for (String path : protectedPaths(specs)) {
+                // ConditionalFilter keeps up to two copies of a path for each rewrite.
+                bytes += 2 * (targetChars + (long) rewrites * (REWRITTEN_PATH_BYTES + path.length()));
+            }
+        }
+        return bytes;
+    }
 
-/** Returns the paths in the conditions of all protective filters. */
-private static List<String> protectedPaths(List<FilterSpec> specs) {
-List<String> paths = new ArrayList<>();
-for (FilterSpec spec : specs) {
-if (spec instanceof ConditionalSpec conditional && spec.protection() != FilterSpec.Protection.NONE) {
-List<Condition> conditions = new ArrayList<>(conditional.unless());
-conditions.add(conditional.when());
-for (Condition condition : conditions) { paths.addAll(condition.paths()); paths.addAll(condition.exactPaths()); }
-}
-}
-return paths;
-}
+    /** Returns the paths in the conditions of all protective filters. */
+    private static List<String> protectedPaths(List<FilterSpec> specs) {
+        List<String> paths = new ArrayList<>();
+        for (FilterSpec spec : specs) {
+            if (spec instanceof ConditionalSpec conditional && spec.protection() != FilterSpec.Protection.NONE) {
+                List<Condition> conditions = new ArrayList<>(conditional.unless());
+                conditions.add(conditional.when());
+                for (Condition condition : conditions) {
+                    paths.addAll(condition.paths());
+                    paths.addAll(condition.exactPaths());
+                }
+            }
+        }
+        return paths;
+    }
 
-private static void checkSize(List<FilterSpec> specs, int rewrites) {
+    private static void checkSize(List<FilterSpec> specs, int rewrites) {
         int edits = 0;
         List<Condition> conditions = new ArrayList<>();
         for (FilterSpec spec : specs) {
@@ -317,7 +332,7 @@ private static void checkSize(List<FilterSpec> specs, int rewrites) {
             if (spec instanceof ConditionalSpec conditional) {
                 conditions.add(conditional.when());
                 conditions.addAll(conditional.unless());
-                }
+            }
         }
         if (edits > MAX_HEADER_EDITS) {
             throw new IllegalArgumentException("the filters change more than " + MAX_HEADER_EDITS + " headers");

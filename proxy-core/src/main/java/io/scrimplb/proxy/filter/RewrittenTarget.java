@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class RewrittenTarget implements ResponseStage {
     private static final String SET_COOKIE = "Set-Cookie";
 
-/**
+    /**
      * Maximum number of bytes that restored prefixes may add to the cookies of one response. A cookie that does not fit is
      * dropped. Without this limit, a long prefix could be copied thousands of times.
      */
-private static final int MAX_COOKIE_GROWTH_BYTES = 16 * 1024;
+    private static final int MAX_COOKIE_GROWTH_BYTES = 16 * 1024;
 
     /** Scheme, authority, path and the rest of a URL (RFC 3986, B). */
     private static final Pattern URL =
@@ -34,7 +34,7 @@ private static final int MAX_COOKIE_GROWTH_BYTES = 16 * 1024;
     private @Nullable String host;
     private @Nullable RequestPath path;
     private boolean preflight;
-private int cookieGrowthBytes;
+    private int cookieGrowthBytes;
 
     /**
      * A rewrite from {@code /shop} to {@code /app} sets {@code outside} to "/shop" and {@code inside} to "/app". The
@@ -119,7 +119,8 @@ private int cookieGrowthBytes;
                 .filter(one -> one.is(SET_COOKIE))
                 .map(HttpHeader::value)
                 .toList();
-        List<String> mapped = cookies.stream().map(this::cookie).filter(Objects::nonNull).toList();
+        List<String> mapped =
+                cookies.stream().map(this::cookie).filter(Objects::nonNull).toList();
         if (!mapped.equals(cookies)) {
             response.edit(HeaderEdit.remove(SET_COOKIE));
             mapped.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie)));
@@ -175,7 +176,7 @@ private int cookieGrowthBytes;
     }
 
     /** Returns the cookie for the client, or null if it exceeds {@link #MAX_COOKIE_GROWTH_BYTES}. */
-private @Nullable String cookie(String sent) {
+    private @Nullable String cookie(String sent) {
         List<String> parts = new ArrayList<>(List.of(sent.split(";", -1)));
         // Browsers accept a cookie with the __Host- prefix only if its path is / (RFC 6265bis, 4.1.3.2), so that path
         // must not be changed.
@@ -185,8 +186,10 @@ private @Nullable String cookie(String sent) {
             String value = attribute.length == 2 ? attribute[1].strip() : "";
             if (attribute[0].strip().equalsIgnoreCase("Path") && value.startsWith("/") && !forWholeHost) {
                 String mapped = outsidePath(value);
-cookieGrowthBytes += Math.max(0, mapped.length() - value.length());
-if (cookieGrowthBytes > MAX_COOKIE_GROWTH_BYTES) { return null; }
+                cookieGrowthBytes += Math.max(0, mapped.length() - value.length());
+                if (cookieGrowthBytes > MAX_COOKIE_GROWTH_BYTES) {
+                    return null;
+                }
                 // If the application is published under "/app", its cookie path "/" maps to "/app/". Drop the trailing
                 // slash, or the browser would not send the cookie for "/app" itself.
                 parts.set(

@@ -18,8 +18,8 @@ public final class HeaderLines {
     /** Returned by {@link #parse} if there are more lines than allowed. */
     public static final String TOO_MANY = "too many header lines";
 
-/** Maximum number of options in the {@code Connection} headers of a message. Each is compared with every line. */
-private static final int MAX_CONNECTION_OPTIONS = 100;
+    /** Maximum number of options in the {@code Connection} headers of a message. Each is compared with every line. */
+    private static final int MAX_CONNECTION_OPTIONS = 128;
 
     public byte[] bytes = new byte[0];
 
@@ -201,8 +201,8 @@ private static final int MAX_CONNECTION_OPTIONS = 100;
     }
 
     /** Returns an error message if there are too many options, and otherwise null. */
-private @Nullable String dropFieldsNamedInConnection() {
-int options = 0;
+    private @Nullable String dropFieldsNamedInConnection() {
+        int options = 0;
         for (int c = 0; c < count; c++) {
             if (kind[c] != HeaderField.CONNECTION) {
                 continue;
@@ -214,9 +214,15 @@ int options = 0;
                     at++;
                 }
                 if (at > from) {
-                    if (++options > MAX_CONNECTION_OPTIONS) { return fault(nameStart[c], "too many options in the Connection header"); }
-drop(from, at); } at++; } }
-return null;
+                    if (++options > MAX_CONNECTION_OPTIONS) {
+                        return fault(nameStart[c], "too many options in the Connection header");
+                    }
+                    drop(from, at);
+                }
+                at++;
+            }
+        }
+        return null;
     }
 
     private void drop(int from, int to) {

@@ -27,9 +27,9 @@ final class ResponseRepair {
 
     private static final Pattern SPACES_BEFORE_STATUS = Pattern.compile("^(HTTP/1\\.[01]) {2,}");
     private static final Pattern BLANKS_BEFORE_COLON = Pattern.compile("^([^\\s:]+)[ \\t]+:");
-    
-/** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
-private static final Pattern LENGTHS =
+
+    /** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
+    private static final Pattern LENGTHS =
             Pattern.compile("(?i)^(Content-Length):[ \\t]*([0-9]+(?:[ \\t]*,[ \\t]*[0-9]+)++)[ \\t]*$");
 
     private ResponseRepair() {}

@@ -15,8 +15,8 @@ public final class PathPrefix {
      */
     private static final Pattern PATTERN = Pattern.compile("\\.[*+]|[*^|{\\[<]|\\$$|(?<=/):|,/");
 
-/** Matches a path up to the start of a group, as in {@code /(a|b)}. Only the first parenthesis needs to be tried. */
-private static final Pattern BEFORE_GROUP = Pattern.compile("[^(]*+(?=\\(.*[*+?|])");
+    /** Matches a path up to the start of a group, as in {@code /(a|b)}. Only the first parenthesis needs to be tried. */
+    private static final Pattern BEFORE_GROUP = Pattern.compile("[^(]*+(?=\\(.*[*+?|])");
 
     /** Matches a regular expression anchor or nginx location modifier before the path. */
     private static final Pattern MODIFIER = Pattern.compile("^[~^=* ]+(?=/)");
@@ -52,7 +52,9 @@ private static final Pattern BEFORE_GROUP = Pattern.compile("[^(]*+(?=\\(.*[*+?|
      * this one supports only plain prefixes.
      */
     public static boolean isPattern(String path) {
-        return PATTERN.matcher(path).find() || BEFORE_GROUP.matcher(path).lookingAt() || MODIFIER.matcher(path).find();
+        return PATTERN.matcher(path).find()
+                || BEFORE_GROUP.matcher(path).lookingAt()
+                || MODIFIER.matcher(path).find();
     }
 
     /**
@@ -66,9 +68,9 @@ private static final Pattern BEFORE_GROUP = Pattern.compile("[^(]*+(?=\\(.*[*+?|
     /** Returns the literal prefix of a pattern, such as {@code /admin} for {@code ^/admin/.+}. */
     public static String beforePattern(String path) {
         String text = MODIFIER.matcher(path).replaceFirst("");
-Matcher group = BEFORE_GROUP.matcher(text);
-int end = Math.min(PATTERN.split(text, 2)[0].length(), group.lookingAt() ? group.end() : text.length());
-String prefix = text.substring(0, end).replaceFirst("(?<!/)/++$", "");
+        Matcher group = BEFORE_GROUP.matcher(text);
+        int end = Math.min(PATTERN.split(text, 2)[0].length(), group.lookingAt() ? group.end() : text.length());
+        String prefix = text.substring(0, end).replaceFirst("(?<!/)/++$", "");
         return prefix.startsWith("/") ? prefix : "/";
     }
 }

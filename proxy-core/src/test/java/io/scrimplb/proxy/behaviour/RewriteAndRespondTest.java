@@ -1,11 +1,5 @@
 package io.scrimplb.proxy.behaviour;
 
-import io.scrimplb.proxy.spec.DenySpec;
-import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.Condition;
-import java.util.stream.IntStream;
-import java.util.Arrays;
-import org.junit.jupiter.api.Timeout;
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +11,9 @@ import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
@@ -29,10 +26,13 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -261,28 +261,37 @@ class RewriteAndRespondTest {
         assertThat(get("/.well-known/%61cme-challenge/token").status()).isEqualTo(404);
     }
 
-@Test
-void aLongPrefixCannotMultiplyTheSizeOfCookies() throws IOException {
-String prefix = "/" + "p".repeat(1000);
-start(rewrite(prefix, "/", ""));
+    @Test
+    void aLongPrefixCannotMultiplyTheSizeOfCookies() throws IOException {
+        String prefix = "/" + "p".repeat(1000);
+        start(rewrite(prefix, "/", ""));
 
-RawResponse response = get(prefix + "/", "X-Send: Set-Cookie: first=1; Path=/", "X-Send: Set-Cookie: huge=1" + ";Path=/".repeat(20));
+        RawResponse response = get(
+                prefix + "/",
+                "X-Send: Set-Cookie: first=1; Path=/",
+                "X-Send: Set-Cookie: huge=1" + ";Path=/".repeat(20));
 
-assertThat(response.head().all("Set-Cookie")).containsExactly("first=1; Path=" + prefix);
-}
+        assertThat(response.head().all("Set-Cookie")).containsExactly("first=1; Path=" + prefix);
+    }
 
-/** Scanning the path again for each rewrite and each suffix would take seconds for every request. */
-@Test
-@Timeout(30)
-void rewritesDoNotMultiplyTheCostOfConditions() throws IOException {
-List<String> none = List.of();
-List<String> suffixes = IntStream.range(0, 128).mapToObj(Integer::toString).toList();
-FilterSpec[] filters = new FilterSpec[200];
-Arrays.setAll(filters, i -> rewrite("/", "/r" + i, ""));
-filters[0] = new ConditionalSpec(new Condition(none, List.of("/x"), none, suffixes, none, none, Map.of()), List.of(), new DenySpec(List.of("0.0.0.0/0")));
-start(filters);
+    /** Scanning the path again for each rewrite and each suffix would take seconds for every request. */
+    @Test
+    @Timeout(30)
+    void rewritesDoNotMultiplyTheCostOfConditions() throws IOException {
+        List<String> none = List.of();
+        List<String> suffixes =
+                IntStream.range(0, 128).mapToObj(Integer::toString).toList();
+        FilterSpec[] filters = new FilterSpec[200];
+        Arrays.setAll(filters, i -> rewrite("/", "/r" + i, ""));
+        filters[0] = new ConditionalSpec(
+                new Condition(none, List.of("/x"), none, suffixes, none, none, Map.of()),
+                List.of(),
+                new DenySpec(List.of("0.0.0.0/0")));
+        start(filters);
 
-for (int i = 0; i < 30; i++) { assertThat(get("/z".repeat(15_000)).status()).isEqualTo(200); }
-assertThat(get("/x/a127").status()).isEqualTo(403);
-}
+        for (int i = 0; i < 30; i++) {
+            assertThat(get("/z".repeat(15_000)).status()).isEqualTo(200);
+        }
+        assertThat(get("/x/a127").status()).isEqualTo(403);
+    }
 }

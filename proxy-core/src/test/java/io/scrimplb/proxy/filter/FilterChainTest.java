@@ -1,11 +1,10 @@
 package io.scrimplb.proxy.filter;
 
-import io.scrimplb.proxy.http.RequestPath;
-import java.util.Random;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -17,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -123,32 +123,42 @@ final class FilterChainTest {
                 .allSatisfy(table -> assertThat(table.take(42, minute, 1, now)).isPositive());
     }
 
-@Test
-void theRewrittenFormsOfProtectedPathsAreLimitedInSize() {
-List<String> none = List.of();
-List<String> paths = IntStream.range(0, 500).mapToObj(i -> "/" + i).toList();
-FilterSpec limit = new ConditionalSpec(new Condition(none, paths, none, none, none, none, Map.of()), List.of(), new RateLimitSpec(1, Duration.ofHours(1)));
+    @Test
+    void theRewrittenFormsOfProtectedPathsAreLimitedInSize() {
+        List<String> none = List.of();
+        List<String> paths = IntStream.range(0, 500).mapToObj(i -> "/" + i).toList();
+        FilterSpec limit = new ConditionalSpec(
+                new Condition(none, paths, none, none, none, none, Map.of()),
+                List.of(),
+                new RateLimitSpec(1, Duration.ofHours(1)));
 
-assertThat(FilterChain.fault(limit, new RewriteSpec(none, false, "/short", ""))).isNull();
-assertThat(FilterChain.fault(limit, new RewriteSpec(none, false, "/long".repeat(800), ""))).contains("more than 2 MiB");
-}
+        assertThat(FilterChain.fault(limit, new RewriteSpec(none, false, "/short", "")))
+                .isNull();
+        assertThat(FilterChain.fault(limit, new RewriteSpec(none, false, "/long".repeat(800), "")))
+                .contains("more than 2 MiB");
+    }
 
-@Test
-void overlappingSuffixesAreFoundInAnyOrderAndCase() {
-Random random = new Random(1);
-List<String> none = List.of();
-for (int round = 0; round < 3000; round++) {
-List<String> words = new ArrayList<>();
-while (words.size() < 9) {
-words.add(Integer.toString(random.nextInt(200), 4).replace('0', 'a').replace('1', 'A'));
-}
-String path = "/" + words.remove(0);
-Condition condition = new Condition(none, none, none, words, none, none, Map.of());
-for (ConditionMatcher.Reading reading : ConditionMatcher.Reading.values()) {
-boolean anyCase = reading == ConditionMatcher.Reading.BROAD;
-assertThat(new ConditionMatcher(condition, reading).fitsSuffix(RequestPath.of(path))).as("%s %s %s", reading, path, words)
-.isEqualTo(words.stream().anyMatch(word -> path.regionMatches(anyCase, path.length() - word.length(), word, 0, word.length())));
-}
-}
-}
+    @Test
+    void overlappingSuffixesAreFoundInAnyOrderAndCase() {
+        Random random = new Random(1);
+        List<String> none = List.of();
+        for (int round = 0; round < 3000; round++) {
+            List<String> words = new ArrayList<>();
+            while (words.size() < 9) {
+                words.add(Integer.toString(random.nextInt(200), 4)
+                        .replace('0', 'a')
+                        .replace('1', 'A'));
+            }
+            String path = "/" + words.remove(0);
+            Condition condition = new Condition(none, none, none, words, none, none, Map.of());
+            for (ConditionMatcher.Reading reading : ConditionMatcher.Reading.values()) {
+                boolean anyCase = reading == ConditionMatcher.Reading.BROAD;
+                assertThat(new ConditionMatcher(condition, reading).fitsSuffix(RequestPath.of(path)))
+                        .as("%s %s %s", reading, path, words)
+                        .isEqualTo(words.stream()
+                                .anyMatch(word -> path.regionMatches(
+                                        anyCase, path.length() - word.length(), word, 0, word.length())));
+            }
+        }
+    }
 }

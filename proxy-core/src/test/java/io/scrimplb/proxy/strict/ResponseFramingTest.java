@@ -68,9 +68,18 @@ class ResponseFramingTest {
                 Case.answer("a list of lengths that agree", "RFC 9110 8.6", Wire.ok("Content-Length: 2, 2") + "ok")
                         .seen(Wire.OK)
                         .notReused(),
-                Case.answer("a very long list of lengths", "RFC 9110 8.6", Wire.ok("Content-Length: 2" + ",2".repeat(15_000)) + "ok").seen(Wire.OK).notReused(),
-bad("too many connection options", "RFC 9110 5.4", "Connection: " + "a,".repeat(60), "Connection: " + "b,".repeat(41)),
-Case.answer("blanks behind a size go", "RFC 9112 7.1", CHUNKED + "2  \r\nok\r\n0 \t\r\n\r\n")
+                Case.answer(
+                                "a very long list of lengths",
+                                "RFC 9110 8.6",
+                                Wire.ok("Content-Length: 2" + ",2".repeat(15_000)) + "ok")
+                        .seen(Wire.OK)
+                        .notReused(),
+                bad(
+                        "too many connection options",
+                        "RFC 9110 5.4",
+                        "Connection: " + "a,".repeat(60),
+                        "Connection: " + "b,".repeat(69)),
+                Case.answer("blanks behind a size go", "RFC 9112 7.1", CHUNKED + "2  \r\nok\r\n0 \t\r\n\r\n")
                         .seen(CHUNKED + CHUNKS),
                 Case.answer(
                                 "two lengths that agree become one",

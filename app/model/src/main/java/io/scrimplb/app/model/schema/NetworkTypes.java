@@ -22,9 +22,9 @@ public final class NetworkTypes {
     private static final Pattern DIGITS = Pattern.compile("[0-9]{1,5}");
     private static final Pattern RANGE = Pattern.compile("([0-9]{1,5}) ?- ?([0-9]{1,5})");
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
-    
-/** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
-private static final Pattern HOST = Pattern.compile(LABEL + "(?:\\." + LABEL + ")*+");
+
+    /** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
+    private static final Pattern HOST = Pattern.compile(LABEL + "(?:\\." + LABEL + ")*+");
 
     /** Clients take such a host for an IPv4 address, and rewrite or reject it unless it is in the usual notation. */
     private static final Pattern NUMERIC_HOST = Pattern.compile("(?:(?:\\*|[0-9]+|0x[0-9a-f]+)(?:\\.|$))+");

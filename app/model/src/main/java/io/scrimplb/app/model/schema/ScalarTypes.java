@@ -28,9 +28,10 @@ public final class ScalarTypes {
     static final String EMPTY = "is empty; remove the key or give it a value";
 
     private static final Pattern NAME_PATTERN = Pattern.compile("[A-Za-z0-9._-]{1," + MAX_NAME_CHARACTERS + "}");
-    
-/** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
-private static final Pattern DURATION_PATTERN = Pattern.compile("(?:[0-9]{1,9}(?:ms|s|m|h|d))++");
+
+    /** The repeated group is possessive, because a greedy one would overflow the stack on a long value. */
+    private static final Pattern DURATION_PATTERN = Pattern.compile("(?:[0-9]{1,9}(?:ms|s|m|h|d))++");
+
     private static final Pattern DURATION_PART = Pattern.compile("([0-9]+)(ms|s|m|h|d)");
     private static final Pattern SIZE_PATTERN = Pattern.compile("([0-9]{1,12}) ?([kmgKMG]?)(?:i?[bB])?");
     private static final Pattern PERCENT_PATTERN = Pattern.compile("([0-9]{1,3}) ?%?");

@@ -7,13 +7,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tenants choose these values, and a stack overflow while parsing one could end the load balancer. */
 class LongValuesTest {
-@Test
-void aDurationWithManyPartsIsRefused() {
-assertThatThrownBy(() -> ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)).parse("1s".repeat(50_000))).isInstanceOf(BadValueException.class);
-}
+    @Test
+    void aDurationWithManyPartsIsRefused() {
+        assertThatThrownBy(() -> ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1))
+                        .parse("1s".repeat(50_000)))
+                .isInstanceOf(BadValueException.class);
+    }
 
-@Test
-void aDomainWithManyLabelsIsRefused() {
-assertThatThrownBy(() -> NetworkTypes.EXACT_DOMAIN.parse("a.".repeat(50_000) + "test")).isInstanceOf(BadValueException.class);
-}
+    @Test
+    void aDomainWithManyLabelsIsRefused() {
+        assertThatThrownBy(() -> NetworkTypes.EXACT_DOMAIN.parse("a.".repeat(50_000) + "test"))
+                .isInstanceOf(BadValueException.class);
+    }
 }

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.wire.SettingsSize;
+import io.scrimplb.proxy.filter.FilterChain;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +63,7 @@ record ApplicationCost(int loops) {
     long endpoint(Offer.Terms terms) {
         return endpoint()
                 + settings(terms.written())
-+ rewrittenPaths(terms)
+                + rewrittenPaths(terms)
                 + (long) terms.definedIn().length() * Character.BYTES
                 + tenant(terms.branch())
                 + (long) terms.connection().tls().authorities().size() * AUTHORITY;
@@ -99,11 +99,13 @@ record ApplicationCost(int loops) {
     }
 
     /** Returns the heap cost in bytes of combining each rewrite with each protected path. */
-static long rewrittenPaths(Offer.Terms terms) {
-return terms.settings().isEmpty() ? 0 : FilterChain.rewrittenPathBytes(terms.settings().get().filters(), terms.content());
-}
+    static long rewrittenPaths(Offer.Terms terms) {
+        return terms.settings().isEmpty()
+                ? 0
+                : FilterChain.rewrittenPathBytes(terms.settings().get().filters(), terms.content());
+    }
 
-static long settings(@Nullable String text) {
+    static long settings(@Nullable String text) {
         if (text == null) {
             return 0;
         }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
@@ -10,6 +9,7 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.InetSocketAddress;
@@ -748,9 +748,11 @@ final class RegisteredApplication implements Cloneable {
         decisive.ifPresent(inForce -> {
             lastFilters = inForce.filters();
             lastSettingsBytes = availableOffers().stream()
-                    .map(offer -> offer.terms().written())
-                    .distinct()
-                    .mapToLong(ApplicationCost::settings).sum() + FilterChain.rewrittenPathBytes(lastFilters, Optional.empty());
+                            .map(offer -> offer.terms().written())
+                            .distinct()
+                            .mapToLong(ApplicationCost::settings)
+                            .sum()
+                    + FilterChain.rewrittenPathBytes(lastFilters, Optional.empty());
         });
         return this;
     }

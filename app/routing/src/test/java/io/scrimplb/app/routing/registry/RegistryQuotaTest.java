@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.ApplicationOptions;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
@@ -326,19 +326,25 @@ class RegistryQuotaTest {
         assertThat(cluster.registry.plan().certificateHosts().keySet()).doesNotContain("new.example.com");
     }
 
-private static Application withSettings(String name, String settings) {
-return http(name, name + ".example.com").withOptions(ApplicationOptions.NONE.withSettings(settings.replace('\'', '"')));
-}
+    private static Application withSettings(String name, String settings) {
+        return http(name, name + ".example.com")
+                .withOptions(ApplicationOptions.NONE.withSettings(settings.replace('\'', '"')));
+    }
 
-@Test
-void theRewrittenFormsOfProtectedPathsCountTowardTheQuota() {
-TestCluster cluster = withRoomFor(30);
-String protection = "{'deny':'192.0.2.1','unless':{'paths':" + IntStream.range(0, 100).mapToObj(i -> "'/" + i + "'").toList() + "}}";
-String rewrite = ",{'rewrite':{'path':'/r'}}";
+    @Test
+    void theRewrittenFormsOfProtectedPathsCountTowardTheQuota() {
+        TestCluster cluster = withRoomFor(30);
+        String protection = "{'deny':'192.0.2.1','unless':{'paths':"
+                + IntStream.range(0, 100).mapToObj(i -> "'/" + i + "'").toList() + "}}";
+        String rewrite = ",{'rewrite':{'path':'/r'}}";
 
-cluster.limited("guest", TOKEN, withSettings("large", "{'filters':[" + protection + rewrite.repeat(30) + "]}"), withSettings("small", "{'filters':[" + protection + rewrite + "]}"));
+        cluster.limited(
+                "guest",
+                TOKEN,
+                withSettings("large", "{'filters':[" + protection + rewrite.repeat(30) + "]}"),
+                withSettings("small", "{'filters':[" + protection + rewrite + "]}"));
 
-assertThat(hosts(cluster, "large")).isZero();
-assertThat(hosts(cluster, "small")).isOne();
-}
+        assertThat(hosts(cluster, "large")).isZero();
+        assertThat(hosts(cluster, "small")).isOne();
+    }
 }
