@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.JdkCrypto;
@@ -221,6 +222,7 @@ class AcmeOptionsIT {
                 "--no-proxy-server",
                 "--disable-background-networking",
                 "--user-data-dir=" + Files.createTempDirectory(directory, "chromium"),
+                Browser.LONG_QUIC_HANDSHAKE_TIMEOUT,
                 "--origin-to-force-quic-on=*",
                 "--ignore-certificate-errors-spki-list=" + Base64.getEncoder().encodeToString(JdkCrypto.sha256(key)),
                 "--dump-dom",
