@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when the launcher uses the saved JVM options. A script that prints its arguments takes the place of Java. */
+/** Tests how the launcher starts the JVM. A script that prints its arguments takes the place of Java. */
 @EnabledOnOs(OS.LINUX)
 class LauncherTest {
     private static final Path LAUNCHER = Path.of("dist", "scrimp");
@@ -61,6 +61,15 @@ class LauncherTest {
             })
     void optionsThatAreOutdatedOrLostAreComputedAgain(String commands) throws Exception {
         assertThat(shell(commands)).contains("jvm-options").doesNotContain(SAVED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lb", "backend", "doctor"})
+    void systemErrorsAreNotTranslatedAndTheEncodingIsKept(String command) throws Exception {
+        write("lib/scrimplb/java/bin/java", "#!/bin/sh\ncat missing || echo \"$LANGUAGE $LC_ALL\"\n");
+
+        assertThat(shell("LANGUAGE=de LC_ALL=C.UTF-8 sh bin/scrimp " + command))
+                .endsWith("No such file or directory\nC C.UTF-8\n");
     }
 
     @Test
