@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.process.state.StateDirectory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -88,21 +89,13 @@ final class FileReplacement implements Closeable {
     /** Atomically replaces the file with the draft. */
     void commit() throws IOException {
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-        syncDirectoryOf(file);
+        StateDirectory.syncDirectoryOf(file);
     }
 
     /** Deletes a file if it exists. Then syncs the directory, so that the deletion survives a crash. */
     static void delete(Path file) throws IOException {
         Files.deleteIfExists(file);
-        syncDirectoryOf(file);
-    }
-
-    private static void syncDirectoryOf(Path file) {
-        try (FileChannel names = FileChannel.open(file.resolveSibling("."), StandardOpenOption.READ)) {
-            names.force(true);
-        } catch (IOException unsupported) {
-            // Some systems cannot sync a directory. The change has been made all the same.
-        }
+        StateDirectory.syncDirectoryOf(file);
     }
 
     @Override

@@ -245,6 +245,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 file.force(true);
             }
             Files.move(fresh, archive, StandardCopyOption.ATOMIC_MOVE);
+            StateDirectory.syncDirectoryOf(archive);
         } finally {
             Files.deleteIfExists(fresh);
         }

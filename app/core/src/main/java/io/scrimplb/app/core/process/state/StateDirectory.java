@@ -173,11 +173,15 @@ public final class StateDirectory {
             }
         }
         Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        syncNames();
+        syncDirectoryOf(file);
     }
 
-    /** Flushes the directory's entries to disk, so that a power failure cannot undo the replacement of a file. */
-    private void syncNames() {
+    /**
+     * Flushes the directory that contains a file to disk, so that a power failure cannot undo the file's creation,
+     * replacement or deletion. Errors are only logged, because some file systems cannot sync a directory.
+     */
+    public static void syncDirectoryOf(Path file) {
+        Path directory = file.resolveSibling(".");
         try (FileChannel names = FileChannel.open(directory, StandardOpenOption.READ)) {
             names.force(true);
         } catch (IOException e) {
