@@ -34,7 +34,6 @@ import io.scrimplb.proxy.tls.CompiledTls;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -352,7 +351,6 @@ final class CompiledSpec {
                                 upstream.name(),
                                 endpoint.state().counters().backend(),
                                 failed.reason(),
-                                failed.since(),
                                 all && !endpoint.state().health().outOfService())));
             }
         }
@@ -364,13 +362,13 @@ final class CompiledSpec {
         List<UnhealthyEndpoint> failed = new ArrayList<>();
         forEachEndpoint(endpoint -> {
             EndpointHealth health = endpoint.state().health();
-            Instant since = health.isHeld() ? health.facts().get(EndpointFact.UNHEALTHY) : null;
-            if (since != null && health.hold() != Hold.PAUSED) {
+            if (health.isHeld()
+                    && health.hold() != Hold.PAUSED
+                    && health.facts().containsKey(EndpointFact.UNHEALTHY)) {
                 failed.add(new UnhealthyEndpoint(
                         endpoint.key().upstream(),
                         endpoint.state().counters().backend(),
                         "could not be started",
-                        since,
                         false));
             }
         });

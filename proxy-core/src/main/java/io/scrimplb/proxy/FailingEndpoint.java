@@ -3,7 +3,6 @@ package io.scrimplb.proxy;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EjectionReason;
 import java.net.InetSocketAddress;
-import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -11,18 +10,15 @@ import java.util.Optional;
  * recovers.
  *
  * @param application the name of the endpoint's upstream
- * @param since when the first failure was detected
  */
-public record FailingEndpoint(
-        String application, InetSocketAddress socketAddress, EjectionReason reason, Instant since) {
+public record FailingEndpoint(String application, InetSocketAddress socketAddress, EjectionReason reason) {
     /** Describes the endpoint's failure, or returns empty if no failure is known. */
     static Optional<FailingEndpoint> of(Endpoint endpoint) {
         return endpoint.state()
                 .health()
                 .ejection()
                 .ejection()
-                .map(ejection -> new FailingEndpoint(
-                        endpoint.key().upstream(), endpoint.address(), ejection.reason(), ejection.since()));
+                .map(ejection -> new FailingEndpoint(endpoint.key().upstream(), endpoint.address(), ejection.reason()));
     }
 
     /** Returns the address as shown in metrics, such as {@code 10.0.0.5:3000}. */

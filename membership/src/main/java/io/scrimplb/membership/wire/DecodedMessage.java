@@ -22,7 +22,7 @@ public sealed interface DecodedMessage {
     }
 
     /** A well-formed message with an unknown version or type, possibly from a newer member. */
-    record Unknown(String what) implements DecodedMessage {}
+    record Unknown() implements DecodedMessage {}
 
     /** A message that is malformed or exceeds a limit. */
     record Malformed(String why) implements DecodedMessage {}

@@ -155,7 +155,7 @@ public final class WireCodec {
             return new DecodedMessage.Malformed("it has no version or no type");
         }
         if (!version.canConvertToInt() || version.intValue() != VERSION) {
-            return new DecodedMessage.Unknown("version " + ApplicationRules.printable(version.asText()));
+            return new DecodedMessage.Unknown();
         }
         try {
             return decode(type.textValue(), json);
@@ -187,7 +187,7 @@ public final class WireCodec {
             case "progress" -> readProgress(json);
             case "ask" -> checkAsk(BINDING.fromTree(json, WireMessage.Ask.class));
             case "answer" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Answer.class));
-            default -> new DecodedMessage.Unknown("type " + ApplicationRules.printable(type));
+            default -> new DecodedMessage.Unknown();
         };
     }
 

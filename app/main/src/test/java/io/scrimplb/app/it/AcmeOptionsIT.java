@@ -3,10 +3,10 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -8,25 +8,20 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.health.EjectionReason;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 final class EndpointProblemsTest {
-    private static final Instant SINCE = Instant.parse("2026-12-01T10:00:00Z");
-
     private static Problem cause(String address, UnhealthyEndpoint... unhealthy) {
-        FailingEndpoint ejected =
-                new FailingEndpoint("blog", AddressText.parse(address), EjectionReason.UNREACHABLE, SINCE);
+        FailingEndpoint ejected = new FailingEndpoint("blog", AddressText.parse(address), EjectionReason.UNREACHABLE);
         return EndpointProblems.causes(Map.of(), List.of(ejected), List.of(unhealthy))
                 .get("blog " + address);
     }
 
     @Test
     void aHealthCheckSaysMoreThanAnEjection() {
-        assertThat(cause(
-                        "10.0.0.5:80", new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", SINCE, true)))
+        assertThat(cause("10.0.0.5:80", new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", true)))
                 .isEqualTo(RoutingProblem.ALL_ENDPOINTS_UNHEALTHY.about("blog", "10.0.0.5:80", "GET / answered 500"));
     }
 
