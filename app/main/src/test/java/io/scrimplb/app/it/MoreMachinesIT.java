@@ -39,6 +39,10 @@ class MoreMachinesIT {
                 .as("tunnel addresses")
                 .allMatch(address -> address.startsWith("[100:"));
 
+        Scrimp logs = machine("elsewhere").start("logs");
+        assertThat(logs.awaitExit()).isNotZero();
+        assertThat(logs.report()).contains("no load balancer responds", "on a machine that runs one");
+
         Scrimp stranger = machine("stranger").start("backend", "--join", invitation);
         assertThat(stranger.awaitExit()).isNotZero();
         assertThat(stranger.report()).contains("was already used by home");
@@ -82,6 +86,21 @@ class MoreMachinesIT {
                 .isEqualTo("blog");
         web.start("add", application("wiki", secondPort));
         Waiting.routed(secondPort, "wiki.test", "wiki");
+    }
+
+    /** No application has a domain, so the CA is never contacted. */
+    @Test
+    void theCommandForALoadBalancerTurnsOnHttpsAndOneThatJoinsWithoutItIsNamed() throws Exception {
+        Machine first = machine("first");
+        first.config().putObject("load-balancer-config").put("https-redirect-port", port);
+        first.startBalancer("--acme", "me@example.com");
+        String command = first.run("invite", "second", "--role", "lb");
+
+        assertThat(command).matches("scrimp lb --join \\S+ --acme me@example.com");
+        assertThat(first.run("invite")).doesNotContain("--acme");
+
+        machine("second").startBalancer("--join", invitation(command.replace(" --acme me@example.com", "")));
+        first.awaitLine("status", ".*certificates are not sent to second, .*");
     }
 
     @Test

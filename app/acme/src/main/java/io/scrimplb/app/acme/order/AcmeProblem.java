@@ -57,9 +57,9 @@ public enum AcmeProblem implements ProblemCode {
     ACME_NOT_CONFIGURED_EVERYWHERE(warning(
             "acme",
             "{machine} cannot share automatic certificates",
-            "{count} load balancers, including {example}, do not receive the automatic certificates,"
-                    + " because their acme settings are missing or different.",
-            "Give all load balancers the same acme settings."));
+            "The automatic certificates are not sent to {members},"
+                    + " because the acme settings there are missing or different.",
+            "Give all load balancers the same acme settings, for example with 'scrimp lb --acme EMAIL'."));
 
     private final Definition definition;
 

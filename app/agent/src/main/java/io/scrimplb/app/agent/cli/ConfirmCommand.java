@@ -32,7 +32,7 @@ public record ConfirmCommand(CommandContext context) {
             List<AdminClient> processes =
                     ProcessSearch.of(context.locate(flags)).all();
             if (processes.isEmpty()) {
-                throw new CommandFailure("no running process was found; " + ProcessSearch.ADVICE);
+                throw new CommandFailure("no load balancer or backend was found; " + ProcessSearch.ADVICE);
             }
             boolean found = false;
             for (AdminClient process : processes) {

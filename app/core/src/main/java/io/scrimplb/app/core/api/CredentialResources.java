@@ -6,7 +6,9 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpSchema;
+import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
@@ -34,6 +36,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
@@ -73,14 +76,16 @@ public final class CredentialResources {
     public record Revoked(String revoked, boolean rotated) {}
 
     private final AccessControl access;
+    private final Supplier<LoadedConfig> loaded;
     private final JsonTrees json = new JsonTrees();
 
-    private CredentialResources(AccessControl access) {
+    private CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
         this.access = access;
+        this.loaded = loaded;
     }
 
-    public static List<Resource> of(AccessControl access) {
-        var resources = new CredentialResources(access);
+    public static List<Resource> of(AccessControl access, Supplier<LoadedConfig> loaded) {
+        var resources = new CredentialResources(access, loaded);
         return List.of(
                 new Resource("GET", TOKENS, Access.READ, request -> resources.tokens()),
                 resources.post(TOKENS, resources::register),
@@ -194,6 +199,9 @@ public final class CredentialResources {
                     String invitation = made.result().reveal();
                     String command = (ScrimpSchema.IS_PACKAGED ? "sudo scrimp " : "scrimp ")
                             + IssuedCredential.label(role) + " --join " + invitation;
+                    if (role == Role.LOAD_BALANCER) {
+                        command += acmeFlag(loaded.get().config().loadBalancer().tls().ordering());
+                    }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
                             .toList();
@@ -201,6 +209,19 @@ public final class CredentialResources {
                             made.replication(),
                             new Invited(invitation, command, made.result().id(), end, hosts));
                 });
+    }
+
+    /**
+     * Returns the flag without which an invited load balancer would serve this one's HTTPS sites as plain HTTP. The
+     * result is empty if another CA is configured, because the flag alone would select Let's Encrypt.
+     */
+    static String acmeFlag(TlsConfig.Ordering ordering) {
+        if (ordering.email().isEmpty() || ordering.authorityHost().isPresent()) {
+            return "";
+        }
+        String email = ordering.email().get();
+        boolean safeInShell = email.matches("[\\w@.+-]+");
+        return " --acme " + (safeInShell ? email : "'" + email.replace("'", "'\\''") + "'");
     }
 
     /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */

@@ -31,9 +31,9 @@ import java.util.stream.Collectors;
  */
 public final class ProcessSearch {
 
-    /** The hint shown when no process is found. */
+    /** The hint that follows a message such as "no load balancer responds". */
     public static final String ADVICE =
-            "run this command on the machine where Scrimp LB runs (as the same user or with sudo, and with the same"
+            "run this command on a machine that runs one (as the same user or with sudo, and with the same"
                     + " -c FILE), or"
                     + " specify the address with --admin-address";
 

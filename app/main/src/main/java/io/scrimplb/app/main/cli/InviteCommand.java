@@ -89,5 +89,10 @@ record InviteCommand(CommandContext context) {
                         + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
                         + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
                         + "; if it cannot, specify another address with --host.");
+        if (role == Role.LOAD_BALANCER) {
+            context.hint("The other machines must also be able to reach its cluster port (9999 by default).\n"
+                    + "Configuration files are not shared, so first copy any settings of your own, such as filters,"
+                    + " certificate files or another CA.");
+        }
     }
 }

@@ -477,6 +477,27 @@ class ConsoleIT {
     }
 
     @Test
+    void aSolvedProblemDoesNotReadLikeANewFailure() {
+        String script = """
+                return import('/console/events.js').then(({ sentence }) => Object.values(sentence({
+                  event: { kind: 'problem-ended', message: 'solved: The tunnel is down.' },
+                  labels: ['The tunnel of home does not work'] })).join(''));""";
+
+        assertThat(browser.run(script)).isEqualTo("Solved: The tunnel of home does not work");
+    }
+
+    @Test
+    void onlyAnInvitedBackendIsToldThatItNeedsNoOpenPort() {
+        String script = """
+                return import('/console/machines.js').then(({ Invitation }) =>
+                  Invitation({ command: 'scrimp', expires: '2026-05-01T12:00:00Z', hosts: ['lb:9999'], role: '%s' })
+                    .at(-1).props.children);""";
+
+        assertThat(browser.run(script.formatted("backend"))).asString().contains("no open port");
+        assertThat(browser.run(script.formatted("lb"))).asString().contains("reach its cluster port");
+    }
+
+    @Test
     void theBeginningOfAFailureIsShownUntilItEnds() {
         String judge = """
                 return import('/console/events.js').then(({ summary }) => summary([%s, ...Array.from({ length: 20 }, (_, i) =>

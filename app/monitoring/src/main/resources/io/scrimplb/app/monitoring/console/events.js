@@ -65,9 +65,11 @@ const PREDICATES = {
 };
 
 /** A line in words: its subjects, and the rest. */
-function sentence({ event, labels }) {
+export function sentence({ event, labels }) {
   const names = [...labels].sort();
   const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
+  // The label of such a problem is its summary, which would otherwise read like a new failure.
+  if (event.kind === 'problem-ended' && !event.application) return { named: 'Solved', rest: `: ${named}` };
   const kind = ['certificate-renewed', 'certificate-failing'].includes(event.kind) ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
   const rest = names.length > 1 && PREDICATES[event.kind] || localTimes(event.message);
   return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };

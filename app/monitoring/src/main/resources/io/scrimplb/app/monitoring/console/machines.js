@@ -41,14 +41,16 @@ export function whyNoInvitation({ session, site }) {
 }
 
 /** The command with which a machine joins, with what it needs. */
-export const Invitation = ({ command, expires, hosts }) => html`
+export const Invitation = ({ command, expires, hosts, role }) => html`
   <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar, write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
   <p><strong>2. Paste this command.</strong></p>
   <${Copyable} id="command" label="the command" text=${command} />
   <p class="dim">
-    It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}, and needs no open port
-    itself.
-  </p>`;
+    It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}.
+  </p>
+  <p class="dim">${role === 'lb'
+    ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters, certificate files or another CA.'
+    : 'It needs no open port itself.'}</p>`;
 
 /** Something that the page waits for. */
 export const Progress = ({ done, waiting }) => html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
@@ -65,7 +67,7 @@ function AddMachine({ machines }) {
   return html`
     <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
       ${refusal ? html`<p>${refusal}</p>` : invitation ? html`
-        <${Invitation} ...${invitation} />
+        <${Invitation} ...${invitation} role=${values.role} />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.label} has joined`} />` : html`
         <form onSubmit=${invite}>
           <div class="row">

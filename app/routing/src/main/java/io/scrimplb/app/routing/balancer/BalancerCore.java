@@ -275,7 +275,7 @@ public final class BalancerCore {
                 status,
                 credentialProblems);
         opening.last(Feature.onOpen(to -> {
-            to.addResources(CredentialResources.of(access));
+            to.addResources(CredentialResources.of(access, config::loaded));
             revocations.begin(registry);
             // The registry must know the tenants' domains before it loads its saved state.
             registry.tokenDomains(tenantDomains.follow());
