@@ -5,7 +5,6 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.ClockSteps;
@@ -27,7 +26,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -269,7 +267,8 @@ public final class AcmeService implements Feature {
         List<String> silent = state.members().nonParticipants(state.now());
         if (!silent.isEmpty()) {
             Map<String, String> names = peers.view().map(PeerView::displayNames).orElse(Map.of());
-            List<String> machines = silent.stream().map(id -> names.getOrDefault(id, id)).toList();
+            List<String> machines =
+                    silent.stream().map(id -> names.getOrDefault(id, id)).toList();
             found.add(AcmeProblem.ACME_NOT_CONFIGURED_EVERYWHERE.of(String.join(", ", machines)));
         }
         problems.set(found);

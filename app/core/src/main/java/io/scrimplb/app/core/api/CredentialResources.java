@@ -200,7 +200,8 @@ public final class CredentialResources {
                     String command = (ScrimpSchema.IS_PACKAGED ? "sudo scrimp " : "scrimp ")
                             + IssuedCredential.label(role) + " --join " + invitation;
                     if (role == Role.LOAD_BALANCER) {
-                        command += acmeFlag(loaded.get().config().loadBalancer().tls().ordering());
+                        command += acmeFlag(
+                                loaded.get().config().loadBalancer().tls().ordering());
                     }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)

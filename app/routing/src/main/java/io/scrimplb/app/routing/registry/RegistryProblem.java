@@ -101,7 +101,7 @@ public enum RegistryProblem implements ProblemCode {
             "Add the application's domains, or set its protocol to 'tcp'.")),
     DOMAINS_NOT_ALLOWED(notRouted(
             "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
-            "Extend allowed-domains, or use another domain.")),
+            "Extend allowed-domains on each load balancer, or use another domain.")),
     DOMAINS_NOT_IN_TOKEN(notRouted(
             "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
             "Use another domain or another token.")),
@@ -113,7 +113,8 @@ public enum RegistryProblem implements ProblemCode {
             notRouted("{source} asks for port {port}, which is not a valid port number.", "Correct listen-port.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
             "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
-            "Add the port to allowed-listen-ports and run 'scrimp reload', or choose another listen-port.")),
+            "Add the port to allowed-listen-ports and run 'scrimp reload' on each load balancer, or choose"
+                    + " another listen-port.")),
     LISTEN_PORT_NOT_IN_TOKEN(notRouted(
             "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",
             "Use another listen-port or another token.")),

@@ -37,6 +37,9 @@ public final class ClassDataArchive {
 
     private static final int LIMIT_SECONDS = 120;
 
+    /** The exit status of a process that received SIGKILL. */
+    private static final int KILLED = 128 + 9;
+
     private final Path jar;
     private final Path directory;
     private final Path file;
@@ -152,15 +155,22 @@ public final class ClassDataArchive {
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.endsWith("JAVA_OPTIONS") || key.equals("JAVA_TOOL_OPTIONS"));
-        Process process = builder.start();
+        awaitSuccess(builder.start());
+    }
+
+    static void awaitSuccess(Process process) throws IOException, InterruptedException {
         // Kill a hung process, because reading its output would otherwise block forever.
-        Worker.named("training-limit").after(Duration.ofSeconds(LIMIT_SECONDS), process::destroyForcibly);
+        Worker.named("training-limit").after(Duration.ofSeconds(LIMIT_SECONDS), process.toHandle()::destroyForcibly);
         String last = "";
         try (BufferedReader lines = process.inputReader()) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 last = line.isBlank() ? last : line.strip();
             }
-            if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
+            if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process.exitValue() == KILLED) {
+                throw new IOException("the JVM that writes it was killed; it may have run out of memory, or exceeded"
+                        + " the limit of " + LIMIT_SECONDS + " seconds");
+            }
+            if (process.exitValue() != 0) {
                 throw new IOException("the JVM did not write it: " + last);
             }
         } finally {

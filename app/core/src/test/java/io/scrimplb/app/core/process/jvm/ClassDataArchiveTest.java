@@ -11,6 +11,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class ClassDataArchiveTest {
     @Test
+    void aProcessThatIsKilledWithoutOutputGetsAnExplanation() throws Exception {
+        Process killed = new ProcessBuilder("sh", "-c", "kill -KILL $$").start();
+
+        assertThatThrownBy(() -> ClassDataArchive.awaitSuccess(killed))
+                .hasMessageContainingAll("was killed", "120 seconds");
+    }
+
+    @Test
     void anArchiveThatAnybodyMayHavePutThereIsNotUsed(@TempDir Path directory) throws Exception {
         Path jar = Files.writeString(directory.resolve("program.jar"), "");
         Path open = Files.createDirectory(directory.resolve("open"));
