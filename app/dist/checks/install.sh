@@ -89,7 +89,7 @@ customer_files() { on "$customer" find /etc /usr /root /tmp /var/{cache,tmp,lib/
 # installer_says TEXT: the one line succeeds, and prints the text.
 installer_says() {
   local output
-  output=$(one_line) || fail "install.sh: $output"
+  output=$(one_line) || fail "install.sh exited with status $?: $output"
   has "the output of install.sh" "$1" "$output"
 }
 

@@ -67,6 +67,16 @@ public record MemoryPlan(
     private static final List<String> SWEEPING =
             List.of("-XX:ReservedCodeCacheSize=24m", "-XX:StartAggressiveSweepingAt=40");
 
+    /**
+     * Bounds the compiled code of a small process that uses both compilers, on Java 19 and earlier. With the default of
+     * 240 MB, even code that runs once per deploy is eventually compiled and kept. The JVM raises its compile
+     * thresholds steeply once the cache is half full, so with this size such code stays interpreted.
+     */
+    private static final String OPTIMIZING_CODE_CACHE = "-XX:ReservedCodeCacheSize=40m";
+
+    /** A process with this much heap can afford the default code cache. */
+    private static final long LARGE_HEAP_BYTES = 256 * MB;
+
     private static final int LAST_JAVA_WITH_SWEEPER = 19;
 
     /**
@@ -266,8 +276,8 @@ public record MemoryPlan(
                 "-Dsun.reflect.inflationThreshold=" + Integer.MAX_VALUE,
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);
-        if (!optimizing && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
-            options.addAll(SWEEPING);
+        if (heapBytes < LARGE_HEAP_BYTES && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
+            options.addAll(optimizing ? List.of(OPTIMIZING_CODE_CACHE) : SWEEPING);
         }
         if (socketBytes > 0) {
             options.add("-D" + MemoryBudget.SOCKET_BYTES_PROPERTY + "=" + socketBytes);

@@ -141,6 +141,16 @@ class MemoryPlanTest {
     }
 
     @Test
+    void theCodeOfTheOptimizingCompilerIsBoundedOnlyOnASmallMachine() {
+        MemoryPlan small = MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.empty(), 512 * MB);
+        MemoryPlan large = MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.empty(), 2048 * MB);
+
+        assertThat(small.options().contains("-XX:ReservedCodeCacheSize=40m"))
+                .isEqualTo(Runtime.version().feature() < 20);
+        assertThat(large.options()).noneMatch(option -> option.contains("CodeCache"));
+    }
+
+    @Test
     void aBackendNeedsTheSameEverywhere() {
         MemoryPlan small = MemoryPlan.of(Role.BACKEND, OptionalLong.empty(), 256 * MB);
 
