@@ -299,6 +299,7 @@ def _await_end(process: Process) -> None:
         if time.monotonic() > deadline:
             raise Failure(f"a process did not end: {process.last_words()}")
         time.sleep(0.05)
+    process.stop()
 
 
 def _histogram(process: Process, jcmd: str) -> tuple[int, str]:

@@ -60,7 +60,10 @@ class Process:
         self.pid = self._process.pid
 
     def ended(self) -> bool:
-        return self._process.poll() is not None
+        # The process is not reaped before stop(), so that the kernel cannot give its id to a stranger's process group.
+        if self._process.returncode is not None:
+            return True
+        return os.waitid(os.P_PID, self.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT) is not None
 
     def await_file(self, file: Path, seconds: float = 60) -> None:
         """Waits until the process has created a file, such as its socket."""
@@ -75,6 +78,9 @@ class Process:
         return " / ".join(lines[-3:]) or "it said nothing"
 
     def stop(self) -> None:
+        """Ends the process and its group. Further calls do nothing, because the id may have been reused."""
+        if self._process.returncode is not None:
+            return
         for signal_, seconds in ((signal.SIGTERM, 3), (signal.SIGKILL, 5)):
             try:
                 # The group is our own session's; what outlived its leader is in it too.

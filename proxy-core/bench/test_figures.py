@@ -26,6 +26,7 @@ from failure import Failure, Missing
 from load import Load, good_responses, visit_latencies
 from origin import PAGE
 from peers import OTHERS, Scrimp
+from process import Process
 from procfs import worked, working
 from report import cpu_cell, cpu_tables
 from scenarios import BY_NAME
@@ -223,6 +224,18 @@ class Work(unittest.TestCase):
             thread.join()
         self.assertEqual(seen["C2 CompilerThre"], 0)
         self.assertGreater(seen["scrimp-loop"], 0)
+
+
+class Processes(unittest.TestCase):
+    def test_no_signal_goes_to_an_id_that_may_have_been_reused(self):
+        process = Process(["true"], None, Path(os.devnull))
+        os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
+        self.assertTrue(process.ended())
+        self.assertTrue(Path(f"/proc/{process.pid}").exists())
+        process.stop()
+        with mock.patch("os.killpg") as killpg:
+            process.stop()
+        killpg.assert_not_called()
 
 
 class Tools(unittest.TestCase):
