@@ -80,7 +80,7 @@ class BackPressureTest {
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
         // The response cannot begin before the upload has ended.
-        String digest = Plateau.awaitTransfer(sent, written);
+        String digest = sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(client.response().text()).isEqualTo(digest);
     }
 

@@ -3,11 +3,9 @@ package io.scrimplb.proxy.behaviour;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Waits until a transfer has stopped or ended, by watching its byte count. */
+/** Waits until a count has stopped growing. */
 final class Plateau {
     /**
      * Limit for the bytes of an upload of 64 MiB that are on the way while nobody reads them. The kernel may let the receive
@@ -33,20 +31,5 @@ final class Plateau {
             return System.nanoTime() - last[1] > STILL.toNanos();
         });
         return count.get();
-    }
-
-    /**
-     * Waits for a large transfer, and fails if it stalls. The time limit applies to each pause, as it does when a
-     * test reads from a socket, because the duration of the whole transfer depends on the machine.
-     *
-     * @param bytes the number of bytes transferred so far
-     */
-    static <T> T awaitTransfer(Future<T> transfer, AtomicLong bytes) throws ExecutionException, InterruptedException {
-        while (!transfer.isDone()) {
-            long before = bytes.get();
-            await("the transfer to continue after " + before + " bytes")
-                    .until(() -> transfer.isDone() || bytes.get() > before);
-        }
-        return transfer.get();
     }
 }

@@ -248,8 +248,8 @@ class TcpTest {
 
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
-        String digest = Plateau.awaitTransfer(sent, written);
-        assertThat(received.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(digest);
+        assertThat(received.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     @Test

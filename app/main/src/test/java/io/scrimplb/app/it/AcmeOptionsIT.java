@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -222,7 +221,6 @@ class AcmeOptionsIT {
                 "--no-proxy-server",
                 "--disable-background-networking",
                 "--user-data-dir=" + Files.createTempDirectory(directory, "chromium"),
-                Browser.LONG_QUIC_HANDSHAKE_TIMEOUT,
                 "--origin-to-force-quic-on=*",
                 "--ignore-certificate-errors-spki-list=" + Base64.getEncoder().encodeToString(JdkCrypto.sha256(key)),
                 "--dump-dom",

@@ -154,7 +154,6 @@ class LocalCaIT {
                 Duration.ofSeconds(60),
                 Map.of("HOME", directory.toString()),
                 "--no-proxy-server",
-                Browser.LONG_QUIC_HANDSHAKE_TIMEOUT,
                 "--origin-to-force-quic-on=quic.localhost:" + port,
                 "--host-resolver-rules=MAP * 127.0.0.1"));
         browser.open(url);

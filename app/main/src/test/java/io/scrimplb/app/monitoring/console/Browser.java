@@ -29,13 +29,6 @@ import org.openqa.selenium.logging.LogType;
 
 /** Chromium without a window. What it shows changes at any time, so everything waits until it is there. */
 public final class Browser implements AutoCloseable {
-    /**
-     * Extends Chromium's timeouts for a QUIC handshake. By default it gives up after four seconds without a reply, and
-     * a load balancer on a busy machine can take longer for its first handshake.
-     */
-    public static final String LONG_QUIC_HANDSHAKE_TIMEOUT = "--enable-features=ExtendQuicHandshakeTimeout"
-            + ":QuicHandshakeTimeout/60s/MaxIdleTimeBeforeCryptoHandshake/60s";
-
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Path PICTURES = Path.of("target", "console");
 
