@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.listener;
 
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.netty.channel.ChannelHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.h3.Http3Port;
@@ -24,7 +25,6 @@ import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.proxy.udp.FlowBudget;
 import io.scrimplb.proxy.udp.UdpPort;
 import java.io.IOException;
-import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -419,13 +419,12 @@ public final class Listeners {
     }
 
     private static SpecProblem bindFailure(String listener, String port, IOException cause) {
-        String error = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
         SpecProblem.Reason reason = SpecProblem.Reason.PORT_NOT_BOUND;
         String what = " cannot be bound: " + cause.getMessage();
-        if (error.contains("permission denied")) {
+        if (ConnectFailures.isDenied(cause)) {
             reason = SpecProblem.Reason.PORT_NOT_PERMITTED;
             what = " may not be bound by this user";
-        } else if (cause instanceof BindException || error.contains("in use")) {
+        } else if (ConnectFailures.isPortInUse(cause)) {
             reason = SpecProblem.Reason.PORT_IN_USE;
             what = " is taken by another program";
         }

@@ -1,13 +1,34 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.ConnectTimeoutException;
+import java.net.BindException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.PortUnreachableException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Explains why a connection to an endpoint failed. */
+/**
+ * Explains why a socket could not be connected or bound.
+ *
+ * <p>The C library translates its error messages. Errors of the native transport are therefore recognized by their
+ * Linux error number, and those of the JDK by their type. The English text is used where the type is ambiguous.
+ */
 public final class ConnectFailures {
+    /** Precedes the error number in the messages of the native transport, whose exceptions may lack a field for it. */
+    private static final String BEFORE_ERRNO = "failed with error(-";
+
+    private static final int EAGAIN = 11;
+    private static final int EACCES = 13;
+    private static final int ENFILE = 23;
+    private static final int EMFILE = 24;
+    private static final int EADDRINUSE = 98;
+    private static final int EADDRNOTAVAIL = 99;
+    private static final int ENETUNREACH = 101;
+    private static final int ETIMEDOUT = 110;
+    private static final int ECONNREFUSED = 111;
+    private static final int EHOSTUNREACH = 113;
+
     /** Signals that {@link Dialer} has refused to connect to an admin address. */
     static final class AdminAddressException extends ConnectException {
         private static final long serialVersionUID = 1L;
@@ -27,17 +48,62 @@ public final class ConnectFailures {
         }
         return cause instanceof NoRouteToHostException || said.contains("No route to host")
                 ? "no route to that host"
-                : cause instanceof AdminAddressException || said.contains("refused") ? "connection refused" : said;
+                : cause instanceof AdminAddressException || is(cause, ECONNREFUSED, "refused") ? "connection refused" : said;
+    }
+
+    /** Returns whether the other side has rejected the connection or datagram. */
+    static boolean isRefused(Throwable cause) {
+        // The JDK throws ConnectException only for a refusal or a timeout. The native transport uses it for most errors.
+        return is(cause, ECONNREFUSED, "refused")
+                || cause instanceof PortUnreachableException
+                || (cause instanceof ConnectException && !message(cause).contains(BEFORE_ERRNO) && !isTimeout(cause));
+    }
+
+    static boolean isTimeout(Throwable cause) {
+        return cause instanceof ConnectTimeoutException || is(cause, ETIMEDOUT, "timed out");
+    }
+
+    /** Returns whether this machine or a router has no route to the address. */
+    static boolean noRoute(Throwable cause) {
+        return cause instanceof NoRouteToHostException
+                || is(cause, ENETUNREACH, "unreachable")
+                || is(cause, EHOSTUNREACH, "no route to host");
+    }
+
+    /** Returns whether connecting to a Unix socket failed only because the server's backlog is full. */
+    public static boolean isBacklogFull(Throwable cause) {
+        return is(cause, EAGAIN, "temporarily unavailable");
+    }
+
+    /** Returns whether binding failed because the port is taken. With NIO, other bind errors have the same type. */
+    public static boolean isPortInUse(Throwable cause) {
+        return cause instanceof BindException || is(cause, EADDRINUSE, "in use");
+    }
+
+    /** Returns whether binding failed because this user may not open the port. */
+    public static boolean isDenied(Throwable cause) {
+        return is(cause, EACCES, "permission denied");
     }
 
     /** Returns whether connecting failed because this machine has run out of source ports. */
     public static boolean noLocalPort(Throwable cause) {
-        return String.valueOf(cause.getMessage()).contains("Cannot assign requested address");
+        // Netty wraps the JDK's exception in order to add the remote address.
+        boolean notBound = cause instanceof BindException || cause.getCause() instanceof BindException;
+        return (notBound && !isDenied(cause)) || is(cause, EADDRNOTAVAIL, "cannot assign requested address");
     }
 
     /** Returns whether connecting failed because this process has too many open files. */
     public static boolean noFileDescriptor(Throwable cause) {
-        return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("too many open files");
+        return is(cause, EMFILE, "too many open files") || is(cause, ENFILE, "too many open files");
+    }
+
+    private static boolean is(Throwable cause, int errno, String englishText) {
+        String message = message(cause);
+        return message.contains(message.contains(BEFORE_ERRNO) ? BEFORE_ERRNO + errno + ")" : englishText);
+    }
+
+    private static String message(Throwable cause) {
+        return String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
     }
 
     /** If the failure has a known cause on this machine, describes the cause and the fix. Otherwise returns null. */

@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
-import java.net.PortUnreachableException;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -228,12 +227,11 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
      * only lose that datagram.
      */
     private void judge(Throwable cause) {
-        String said = String.valueOf(cause.getMessage());
         if (cause instanceof ConnectException) {
             fail(cause);
-        } else if (cause instanceof PortUnreachableException || said.contains("refused")) {
+        } else if (ConnectFailures.isRefused(cause)) {
             fail(new ConnectException(CLOSED));
-        } else if (said.contains("unreachable") || said.contains("No route to host")) {
+        } else if (ConnectFailures.noRoute(cause)) {
             fail(new NoRouteToHostException());
         }
     }

@@ -3,12 +3,10 @@ package io.scrimplb.proxy.transport;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
-import java.net.NoRouteToHostException;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
@@ -61,20 +59,16 @@ public final class Prober {
 
         /** Classifies the failure of any attempt to connect, whether it was made for a probe, a health check or a request. */
         public static Result of(Throwable failure) {
-            String message = String.valueOf(failure.getMessage());
-            // The JDK reports a missing route on this machine as a plain SocketException.
-            if (failure instanceof NoRouteToHostException || message.contains("Network is unreachable")) {
+            if (ConnectFailures.noRoute(failure)) {
                 return UNREACHABLE;
             }
             if (!(failure instanceof ConnectException) || ConnectFailures.noLocalPort(failure)) {
                 return LOCAL_FAILURE;
             }
-            // Tell the causes apart by message, because the native transport throws the same exception type for all of
-            // them.
-            if (message.contains("refused") || failure instanceof TunnelException) {
+            if (ConnectFailures.isRefused(failure) || failure instanceof TunnelException) {
                 return REFUSED;
             }
-            return message.contains("timed out") || failure instanceof ConnectTimeoutException
+            return ConnectFailures.isTimeout(failure)
                     ? TIMED_OUT
                     : UNREACHABLE;
         }

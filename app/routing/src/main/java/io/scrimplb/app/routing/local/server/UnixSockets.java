@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.local.server;
 
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
@@ -183,7 +184,7 @@ public final class UnixSockets {
 
     /** Returns whether a connection failed only because the server's backlog is full. */
     public static boolean isBusy(Throwable cause) {
-        return String.valueOf(cause.getMessage()).contains("temporarily unavailable");
+        return ConnectFailures.isBacklogFull(cause);
     }
 
     /**
