@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.listener;
 
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.netty.channel.ChannelHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.h3.Http3Port;
@@ -11,6 +10,7 @@ import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.transport.BoundPort;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.DatagramService;
 import io.scrimplb.proxy.transport.DatagramSockets;
 import io.scrimplb.proxy.transport.DatagramState;
@@ -31,7 +31,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;

@@ -48,12 +48,15 @@ public final class ConnectFailures {
         }
         return cause instanceof NoRouteToHostException || said.contains("No route to host")
                 ? "no route to that host"
-                : cause instanceof AdminAddressException || is(cause, ECONNREFUSED, "refused") ? "connection refused" : said;
+                : cause instanceof AdminAddressException || is(cause, ECONNREFUSED, "refused")
+                        ? "connection refused"
+                        : said;
     }
 
     /** Returns whether the other side has rejected the connection or datagram. */
     static boolean isRefused(Throwable cause) {
-        // The JDK throws ConnectException only for a refusal or a timeout. The native transport uses it for most errors.
+        // The JDK throws ConnectException only for a refusal or a timeout. The native transport uses it for most
+        // errors.
         return is(cause, ECONNREFUSED, "refused")
                 || cause instanceof PortUnreachableException
                 || (cause instanceof ConnectException && !message(cause).contains(BEFORE_ERRNO) && !isTimeout(cause));

@@ -68,9 +68,7 @@ public final class Prober {
             if (ConnectFailures.isRefused(failure) || failure instanceof TunnelException) {
                 return REFUSED;
             }
-            return ConnectFailures.isTimeout(failure)
-                    ? TIMED_OUT
-                    : UNREACHABLE;
+            return ConnectFailures.isTimeout(failure) ? TIMED_OUT : UNREACHABLE;
         }
 
         /** Returns whether the attempt failed because of the endpoint or the network that leads to it. */

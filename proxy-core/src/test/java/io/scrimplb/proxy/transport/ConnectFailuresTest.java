@@ -35,9 +35,11 @@ class ConnectFailuresTest {
 
     @Test
     void errorsOfTheJdkAreRecognizedByTheirType() {
-        assertThat(Result.of(new ConnectException("Verbindungsaufbau abgelehnt"))).isEqualTo(Result.REFUSED);
+        assertThat(Result.of(new ConnectException("Verbindungsaufbau abgelehnt")))
+                .isEqualTo(Result.REFUSED);
         assertThat(ConnectFailures.isPortInUse(new BindException("Fehler"))).isTrue();
-        assertThat(ConnectFailures.noLocalPort(new IOException(new BindException("Fehler")))).isTrue();
+        assertThat(ConnectFailures.noLocalPort(new IOException(new BindException("Fehler"))))
+                .isTrue();
     }
 
     private static Throwable connectError(int errno) {

@@ -514,6 +514,7 @@ final class ContainerTable {
      * @param connected whether the engine is responding. If it is not, no application is treated as removed
      */
     Result result(Instant now, boolean connected) {
+        limitTimersTo(now);
         for (Known known : applications.values()) {
             known.lastSeen = known.entries.isEmpty() && known.candidates.isEmpty() && connected ? known.lastSeen : now;
             known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
@@ -572,6 +573,26 @@ final class ContainerTable {
                             .toList());
         });
         return new Result(announced, problems.stream().distinct().toList(), containers);
+    }
+
+    /**
+     * Restarts the timers that began in the future, because the clock has been set back. {@code ownerReady} is not a
+     * timer: lowering it could make an old container look like an intended replacement.
+     */
+    private void limitTimersTo(Instant now) {
+        for (Entry entry : entries.values()) {
+            entry.since = earlier(entry.since, now);
+            entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
+        }
+        for (Known known : applications.values()) {
+            known.lastSeen = earlier(known.lastSeen, now);
+            known.lastReady = earlier(known.lastReady, now);
+            known.ownerSeen = earlier(known.ownerSeen, now);
+        }
+    }
+
+    private static Instant earlier(Instant one, Instant other) {
+        return one.isBefore(other) ? one : other;
     }
 
     /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */

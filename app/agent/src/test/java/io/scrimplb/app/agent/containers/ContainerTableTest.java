@@ -78,6 +78,37 @@ final class ContainerTableTest {
     }
 
     @Test
+    void settingTheClockBackDoesNotKeepADeletedContainer() {
+        run("admin", DOMAIN, ADMIN, ALLOW);
+        table.remove("admin");
+
+        assertThat(after(Duration.ofHours(-1))).containsExactly("admin?");
+        assertThat(after(ContainerTable.REPLACEMENT)).isEmpty();
+    }
+
+    @Test
+    void settingTheClockBackDoesNotProlongTheWaitAfterASignal() {
+        run("admin", DOMAIN, ADMIN, ALLOW);
+        table.signalled("admin", 15, now);
+        assertThat(after(Duration.ofHours(-1))).containsExactly("admin?");
+
+        after(ContainerTable.SIGNAL_IGNORED);
+
+        assertThat(table.unreached()).hasSize(1);
+    }
+
+    @Test
+    void settingTheClockBackDoesNotProlongTheWaitForAStoppedContainer() {
+        run("admin", DOMAIN, ADMIN, ALLOW);
+        table.interrupted("admin");
+        after(Duration.ofHours(-1));
+
+        after(ContainerTable.SLOW);
+
+        assertThat(table.hasDeadlines(now)).isFalse();
+    }
+
+    @Test
     void runningContainersAndLongStoppedContainersNeedNoTimer() {
         run("admin", DOMAIN, ADMIN, ALLOW);
         assertThat(table.hasDeadlines(now)).isFalse();

@@ -82,7 +82,8 @@ final class Incident {
         if (state == State.NONE && seen) {
             state = State.PENDING;
             pendingSince = now.truncatedTo(ChronoUnit.MILLIS);
-            // The start must be later than 'over'. Otherwise, peers would consider the incident ended and report it again.
+            // The start must be later than 'over'. Otherwise, peers would consider the incident ended and report it
+            // again.
             since = pendingSince.isAfter(over) ? pendingSince : over.plusMillis(1);
         } else if (state == State.PENDING && !seen) {
             state = State.NONE;

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.local.server;
 
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
@@ -11,6 +10,7 @@ import io.netty.channel.unix.Socket;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.FileNotFoundException;
