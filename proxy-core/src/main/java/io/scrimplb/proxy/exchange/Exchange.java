@@ -29,6 +29,7 @@ import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.NetworkSet;
 import io.scrimplb.proxy.transport.PausedTransfer;
 import io.scrimplb.proxy.transport.RequestPacer;
@@ -1010,13 +1011,24 @@ public final class Exchange {
 
     private LocalReply filtered(LocalReply reply) {
         try {
-            LocalReply paged = facts.errorPages == null ? reply : facts.errorPages.page(reply, facts.prefersJson);
-            LocalReply edited = ResponsePipeline.edited(paged, facts.responseEdits);
+            LocalReply edited = ResponsePipeline.edited(withAffordableBody(reply), facts.responseEdits);
             return facts.stages == null ? edited : facts.stages.reply(edited, facts.prefersJson, facts.requestId());
         } catch (Throwable e) {
             resources.logFailure(e);
             return ResponsePipeline.edited(LocalReply.INTERNAL_ERROR, facts.responseEdits);
         }
+    }
+
+    /**
+     * Adds the application's error page, but avoids large bodies while buffer memory is exhausted. The budget is enforced
+     * after each read, but failed connections or timeouts can end thousands of requests without any read in between.
+     */
+    private LocalReply withAffordableBody(LocalReply reply) {
+        MemoryLedger memory = resources.loop().memory();
+        if (!memory.areBuffersFull()) {
+            return facts.errorPages == null ? reply : facts.errorPages.page(reply, facts.prefersJson);
+        }
+        return reply.isLarge() && memory.areBuffersOverdrawn() ? LocalReply.MEMORY_LIMIT : reply;
     }
 
     private void finish(@Nullable ErrorCause cause) {

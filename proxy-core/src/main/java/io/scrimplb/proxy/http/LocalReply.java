@@ -29,6 +29,7 @@ public record LocalReply(
         List<HttpHeader> headers,
         @Nullable ByteBuffer body) {
     private static final String CONTENT_TYPE = "Content-Type";
+    private static final int SMALL_BODY_BYTES = 1024;
 
     /** The page that visitors see during maintenance. Its arguments are the escaped message and the request ID. */
     private static final String MAINTENANCE_PAGE = """
@@ -202,6 +203,11 @@ public record LocalReply(
     @Override
     public @Nullable ByteBuffer body() {
         return body == null ? null : body.duplicate();
+    }
+
+    /** Returns whether the body needs considerably more memory than a default error page. */
+    public boolean isLarge() {
+        return (body == null ? message.length() : body.remaining()) > SMALL_BODY_BYTES;
     }
 
     /** Returns a 400 reply for an invalid or ambiguous request. The detail must be a constant string. */

@@ -218,6 +218,17 @@ public final class MemoryLedger {
         return scarce;
     }
 
+    /** Returns whether the buffers of the process exceed their budget right now, regardless of the last audit. */
+    public boolean areBuffersFull() {
+        return TightAllocator.unpooledBytes() > budget.limit(Area.BUFFERS);
+    }
+
+    /** Returns whether the buffers exceed their budget by more than they normally can between two audits. */
+    public boolean areBuffersOverdrawn() {
+        long limit = budget.limit(Area.BUFFERS);
+        return TightAllocator.unpooledBytes() > limit + limit / OVERDRAFT_PART;
+    }
+
     public ClientShares shares() {
         return shares;
     }

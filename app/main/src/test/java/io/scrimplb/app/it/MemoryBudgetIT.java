@@ -21,6 +21,7 @@ import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -35,6 +36,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -82,6 +84,43 @@ class MemoryBudgetIT {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void theShippedSettingsWithstandOneFloodAfterAnother(MemoryMode mode) throws Exception {
         withstand(mode, Flood.values()).process().awaitLog(EXHAUSTED);
+    }
+
+    /** The pages are generated after a timeout, so no read gives the load balancer a reason to check its budget. */
+    @Test
+    void errorPagesThatNobodyReadsStayWithinTheBudget() throws Exception {
+        ServerSocket silent = rig.closing(new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress()));
+        int web = Ports.listen();
+        String page = "<p>" + "x".repeat(15_000);
+        Site.Balancer balancer = new Site(rig, directory)
+                .balancer(
+                        config -> {
+                            ObjectNode settings = config.putObject("load-balancer-config");
+                            settings.putObject("timeouts").put("first-byte", "3s");
+                            ObjectNode application = settings.putArray("static-backends")
+                                    .addObject()
+                                    .put("name", "silent")
+                                    .put("listen-port", web);
+                            application.putArray("addresses").add("127.0.0.1:" + silent.getLocalPort());
+                            application.putObject("error-pages").put("500-599", page);
+                        },
+                        Rig.operatorsJvm(MemoryMode.SMALL.prepare(rig)));
+        Waiting.routed(web, "a", page);
+        rig.closing((AutoCloseable) () -> closeAllBut(0));
+
+        for (int i = 0; i < 16; i++) {
+            InetAddress client = InetAddress.getByName("127.0.0." + (2 + i));
+            Socket socket = new Socket(InetAddress.getLoopbackAddress(), web, client, 0);
+            open.add(socket);
+            socket.getOutputStream().write(Flood.prefaceWithWindow(0));
+            socket.getOutputStream().write(Flood.requests(0, 120, "/"));
+        }
+
+        HttpClientConnection.get(web, "a", "/");
+        closeAllBut(0);
+        Waiting.routed(web, "a", page);
+        assertThat(balancer.process().stderr())
+                .noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
     }
 
     private Site.Balancer withstand(MemoryMode mode, Flood... floods) throws Exception {
