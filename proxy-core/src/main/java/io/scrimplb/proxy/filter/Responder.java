@@ -58,7 +58,8 @@ public interface Responder extends FilterSpec {
          * for HEAD, 204 and 304.
          *
          * @param contentLength the body size in bytes, or -1 if unknown
-         * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
+         * @throws IllegalArgumentException if the status is not between 200 and 999, or if the headers would be invalid
+         *     for a {@link LocalReply}
          * @throws IllegalStateException if the head has already been sent
          */
         void sendHead(int status, List<HttpHeader> headers, long contentLength);

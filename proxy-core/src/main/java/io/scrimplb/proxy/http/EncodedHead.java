@@ -14,10 +14,12 @@ public final class EncodedHead {
      * Validates and encodes a head.
      *
      * @param contentLength the body size in bytes, or -1 if unknown
-     * @throws IllegalArgumentException if the status or headers would be invalid for a {@link LocalReply}
+     * @throws IllegalArgumentException if the status is not between 200 and 999, or if the headers would be invalid
+     *     for a {@link LocalReply}
      */
     public EncodedHead(int status, List<HttpHeader> headers, long contentLength) {
-        LocalReply.check(status, headers);
+        // Like any other application, a PHP script may use a nonstandard status above 599.
+        LocalReply.check(status, 999, headers);
         StringBuilder text = new StringBuilder(256).append("HTTP/1.1 ").append(LocalReply.statusText(status));
         for (HttpHeader header : headers) {
             text.append("\r\n").append(header.name()).append(": ").append(header.value());

@@ -111,7 +111,7 @@ public record LocalReply(
     public LocalReply {
         headers = List.copyOf(headers);
         body = body == null ? null : body.asReadOnlyBuffer();
-        check(status, headers);
+        check(status, 599, headers);
     }
 
     /**
@@ -130,9 +130,9 @@ public record LocalReply(
                 null);
     }
 
-    static void check(int status, List<HttpHeader> headers) {
-        if (status < 200 || status > 599) {
-            throw new IllegalArgumentException("the status " + status + " is not between 200 and 599");
+    static void check(int status, int maxStatus, List<HttpHeader> headers) {
+        if (status < 200 || status > maxStatus) {
+            throw new IllegalArgumentException("the status " + status + " is not between 200 and " + maxStatus);
         }
         for (HttpHeader header : headers) {
             if (isReserved(header)) {

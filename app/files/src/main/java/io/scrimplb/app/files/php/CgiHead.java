@@ -22,7 +22,7 @@ final class CgiHead {
     /** Estimated heap use of a header, apart from its text. */
     private static final int HEADER_FOOTPRINT = 128;
 
-    private static final Pattern STATUS = Pattern.compile("[2-5][0-9][0-9]( .*)?", Pattern.DOTALL);
+    private static final Pattern STATUS = Pattern.compile("[2-9][0-9][0-9]( .*)?", Pattern.DOTALL);
     private static final Pattern LENGTH = Pattern.compile("[0-9]{1,18}");
 
     /**

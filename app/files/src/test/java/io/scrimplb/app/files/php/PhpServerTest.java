@@ -341,6 +341,9 @@ final class PhpServerTest {
         "Status: 205, 205",
         "Status: 304, 304",
         "Status: 99, 502",
+        "Status: 600, 600",
+        "Status: 999 Request denied, 999",
+        "Status: 1000, 502",
         "Bad Name: a, 502",
         "Location: /a, 302"
     })
