@@ -176,7 +176,19 @@ public final class FieldSection extends OpaqueHeaders {
      * @return zero or more lines, each ending with CRLF
      */
     public byte[] trailerLines() throws MalformedBodyException {
-        if (overflown || length > TrailerFields.MAX_BYTES) {
+        return TrailerFields.allowed(trailerSection(TrailerFields.MAX_BYTES));
+    }
+
+    /**
+     * Formats these fields as the trailers of a gRPC response. They have the same limits as a response head, because a
+     * server sends the same status and metadata in the head if the call fails before its first message.
+     */
+    byte[] grpcResponseTrailerLines() throws MalformedBodyException {
+        return TrailerFields.allowedInGrpcResponse(trailerSection(maxBytes));
+    }
+
+    private byte[] trailerSection(int bytesLimit) throws MalformedBodyException {
+        if (overflown || length > bytesLimit) {
             throw new MalformedBodyException("the trailer is too large");
         }
         ByteArrayOutputStream out = new ByteArrayOutputStream(length + LINE_BYTES * (count + 1));
@@ -192,7 +204,7 @@ public final class FieldSection extends OpaqueHeaders {
             out.writeBytes(CRLF);
         }
         out.writeBytes(CRLF);
-        return TrailerFields.allowed(out.toByteArray());
+        return out.toByteArray();
     }
 
     /** Netty's HPACK decoder (RFC 7541), which writes into the {@link FieldSection} of the event loop. One per connection. */

@@ -34,16 +34,16 @@ public final class Grpc {
                 .getBytes(US_ASCII);
     }
 
-    /** Returns whether a request is a gRPC call. gRPC-Web is treated as ordinary HTTP. */
-    public static boolean isCall(FieldSection request) {
-        int field = request.indexOf(CONTENT_TYPE);
+    /** Returns whether a request or response belongs to a gRPC call. gRPC-Web is treated as ordinary HTTP. */
+    public static boolean isCall(FieldSection head) {
+        int field = head.indexOf(CONTENT_TYPE);
         if (field < 0) {
             return false;
         }
-        int from = request.valueStart[field];
-        int to = request.valueEnd[field];
-        return Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE)
-                && !Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE + "-");
+        int from = head.valueStart[field];
+        int to = head.valueEnd[field];
+        return Ascii.startsWith(head.bytes, from, to, MEDIA_TYPE)
+                && !Ascii.startsWith(head.bytes, from, to, MEDIA_TYPE + "-");
     }
 
     /** Returns whether the {@code grpc-status} at the end of a response is the equivalent of an HTTP 5xx error. */

@@ -32,6 +32,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     private byte @Nullable [] webSocketKey;
     private boolean successful;
     private boolean unknownResponseLength;
+    private int responseTrailerBytes;
     private boolean reset;
     private boolean closed;
 
@@ -83,7 +84,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         if (unwanted.begun()) {
             return;
         }
-        String fault = input.trailers(fields);
+        String fault = input.trailers(fields, false);
         if (fault != null) {
             throw malformed(fault);
         }
@@ -209,6 +210,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         if (trailers.length == 0) {
             responseBody(Unpooled.EMPTY_BUFFER, true);
         } else {
+            responseTrailerBytes = trailers.length;
             output.fields(resources.responseEncoder().trailer(trailers), true);
         }
     }
@@ -354,7 +356,10 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
 
     /** Returns the heap used by this stream, including its exchange. */
     long heapBytes() {
-        return Footprint.STREAM + input.trailers().length + atEndpoint(Exchange::heapBytes, UpgradedStream::heapBytes);
+        return Footprint.STREAM
+                + input.trailers().length
+                + responseTrailerBytes
+                + atEndpoint(Exchange::heapBytes, UpgradedStream::heapBytes);
     }
 
     /**

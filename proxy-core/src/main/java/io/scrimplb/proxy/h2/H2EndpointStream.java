@@ -30,6 +30,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     private boolean headSeen;
     private boolean anySeen;
     private boolean untouched;
+    private boolean grpc;
     private boolean callFailed;
     private boolean closed;
 
@@ -123,7 +124,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     @Override
     public long codecBytes() {
-        return connection.perStream(Footprint.HTTP2);
+        return connection.perStream(Footprint.HTTP2) + (input == null ? 0 : input.trailers().length);
     }
 
     @Override
@@ -168,6 +169,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             return;
         }
         headSeen = true;
+        grpc = Grpc.isCall(fields);
         in.head(fields.length, endsStream);
         in.expect(head.lines.contentLength);
         current.responseHead(head, body);
@@ -181,7 +183,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     }
 
     private void trailer(Exchange current, StreamInput in, FieldSection fields, boolean endsStream) {
-        String fault = endsStream ? in.trailers(fields) : "a second response header";
+        String fault = endsStream ? in.trailers(fields, grpc) : "a second response header";
         if (fault != null) {
             refuse(current, fault);
             return;

@@ -169,14 +169,14 @@ final class StreamInput {
 
     /** Stores the trailers, which end the stream. Returns an error message, or null if they are valid. */
     @Nullable
-    String trailers(FieldSection fields) {
+    String trailers(FieldSection fields, boolean grpcResponse) {
         bytesIn += fields.length;
         String fault = lengthFault(true);
         if (fault != null) {
             return fault;
         }
         try {
-            trailers = fields.trailerLines();
+            trailers = grpcResponse ? fields.grpcResponseTrailerLines() : fields.trailerLines();
         } catch (MalformedBodyException e) {
             return String.valueOf(e.getMessage());
         }

@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Some programs merge trailers into the headers, so these fields could override headers that have already been checked.
  */
 public final class TrailerFields {
-    /** Maximum total size of a message's trailers. */
+    /** Maximum total size of a message's trailers, except for those of a gRPC response. */
     public static final int MAX_BYTES = 8 * 1024;
 
     private static final int MAX_LINES = 50;
@@ -56,22 +57,48 @@ public final class TrailerFields {
      * @return the allowed lines, without the empty line
      */
     public static byte[] allowed(byte[] section) throws MalformedBodyException {
+        return filter(section, MAX_LINES, TrailerFields::isForbidden);
+    }
+
+    /**
+     * Like {@link #allowed}, but for the trailers of a gRPC response. They contain the application's metadata, which
+     * may have names such as {@code retry-after}, and which gRPC clients keep apart from the headers.
+     */
+    public static byte[] allowedInGrpcResponse(byte[] section) throws MalformedBodyException {
+        return filter(section, ResponseHead.MAX_LINES, TrailerFields::affectsTransport);
+    }
+
+    private static byte[] filter(byte[] section, int maxLines, Predicate<String> forbidden)
+            throws MalformedBodyException {
         HeaderLines lines = new HeaderLines();
-        String fault = lines.parseTrailer(section, MAX_LINES);
+        String fault = lines.parseTrailer(section, maxLines);
         if (fault != null) {
             throw new MalformedBodyException("trailer: " + fault);
         }
         ByteArrayOutputStream kept = new ByteArrayOutputStream();
         for (int i = 0; i < lines.count; i++) {
-
             int start = lines.nameStart[i];
             String name = new String(section, start, lines.nameEnd[i] - start, StandardCharsets.US_ASCII)
                     .toLowerCase(Locale.ROOT);
-            if (!isForbidden(SEPARATOR.matcher(name).replaceAll("-"))) {
+            if (!forbidden.test(SEPARATOR.matcher(name).replaceAll("-"))) {
                 kept.write(section, start, lines.lineEnd(i) - start);
             }
         }
         return kept.toByteArray();
+    }
+
+    private static boolean affectsTransport(String name) {
+        return switch (HeaderEdit.kind(name)) {
+            case HeaderField.HOP_BY_HOP,
+                    HeaderField.CONNECTION,
+                    HeaderField.CONTENT_LENGTH,
+                    HeaderField.TRANSFER_ENCODING,
+                    HeaderField.UPGRADE,
+                    HeaderField.HOST,
+                    HeaderField.TE,
+                    HeaderField.TRAILER -> true;
+            default -> false;
+        };
     }
 
     private static boolean isForbidden(String name) {

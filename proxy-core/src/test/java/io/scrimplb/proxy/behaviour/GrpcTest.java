@@ -45,9 +45,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The gRPC library's client and server talk through the proxy, with clear-text HTTP/2 on both sides. */
 class GrpcTest {
+    private static final String LONG_MESSAGE = "x".repeat(20_000);
     private static final Metadata.Key<String> WORD = Metadata.Key.of("x-word", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<byte[]> BYTES = Metadata.Key.of("x-some-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
@@ -69,6 +72,10 @@ class GrpcTest {
                 .setType(type)
                 .setFullMethodName("test.Echo/" + name)
                 .build();
+    }
+
+    private static Metadata.Key<String> key(String name) {
+        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
     }
 
     private record Text() implements MethodDescriptor.Marshaller<String> {
@@ -146,6 +153,15 @@ class GrpcTest {
             to.onError(Status.FAILED_PRECONDITION
                     .withDescription("not now: \u00e9 100%")
                     .asRuntimeException());
+            return;
+        }
+        if (asked.startsWith("details ")) {
+            Metadata details = new Metadata();
+            for (int i = 0; i < 70; i++) {
+                details.put(key(asked.substring("details ".length())), "7");
+            }
+            to.onNext(asked);
+            to.onError(Status.NOT_FOUND.withDescription(LONG_MESSAGE).asRuntimeException(details));
             return;
         }
         if (asked.startsWith("padded")) {
@@ -264,6 +280,19 @@ class GrpcTest {
     }
 
     // ---- Calls
+
+    @ParameterizedTest
+    @CsvSource({"retry-after, true", "www-authenticate, true", "location, true", "content_length, false", "host, false"
+    })
+    void largeTrailersPassExceptForFieldsThatAffectTheTransport(String name, boolean passes) throws IOException {
+        ManagedChannel channel = start();
+
+        assertThatThrownBy(() -> call(channel, "details " + name))
+                .hasMessage("NOT_FOUND: " + LONG_MESSAGE)
+                .satisfies(
+                        error -> assertThat(Status.trailersFromThrowable(error).containsKey(key(name)))
+                                .isEqualTo(passes));
+    }
 
     @Test
     void anErrorMessageWithWhiteSpaceAroundItKeepsItsStatus() throws IOException {
