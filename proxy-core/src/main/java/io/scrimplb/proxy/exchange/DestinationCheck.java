@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.filter.ConditionResults;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.ParsedRequest;
@@ -107,7 +108,8 @@ final class DestinationCheck {
         this.routes = routes;
         this.latestSnapshot = latestSnapshot;
         this.forwarded = path.text();
-        add(protectionOf(path, request));
+        ConditionResults results = new ConditionResults(request);
+        add(protectionOf(path, results));
         List<String> substitutes = route.upstream().substitutes();
         if (route.upstream().hasUnknownSubstitutes()) {
             // The proxy cannot predict which path this endpoint will actually serve. If the host has any protected
@@ -116,7 +118,7 @@ final class DestinationCheck {
                 filters.add(new FileQuestion());
             }
         } else if (substitutes.size() > MAX_PREDICTED_SUBSTITUTES
-                || substitutes.stream().anyMatch(name -> mayBeProtected(name, path, request))) {
+                || substitutes.stream().anyMatch(name -> mayBeProtected(name, path, results))) {
             filters.add(new FileQuestion());
         }
     }
@@ -186,13 +188,13 @@ final class DestinationCheck {
     }
 
     /** Returns the filters that protect the destination path, except those that the request has already passed. */
-    private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
+    private List<RequestFilter> protectionOf(RequestPath destination, ConditionResults results) {
         List<RequestFilter> found = new ArrayList<>();
         FilterChain own = upstreamOf(route).filters();
         if (own != null) {
-            own.addSkippedProtection(request, destination, found);
+            own.addSkippedProtection(results, destination, found);
         }
-        RequestHead head = request.head();
+        RequestHead head = results.request().head();
         if (!routes.isDivided(head)) {
             return found;
         }
@@ -215,7 +217,7 @@ final class DestinationCheck {
                 protecting.addAll(ofAlias);
             }
         }
-        protecting.forEach(sibling -> sibling.addAccessProtection(request, destination, found));
+        protecting.forEach(sibling -> sibling.addAccessProtection(results, destination, found));
         return found;
     }
 
@@ -294,7 +296,7 @@ final class DestinationCheck {
      * @param name the file name; see {@link LocalContent#substitutes}
      * @param path the request path
      */
-    private boolean mayBeProtected(String name, RequestPath path, ParsedRequest request) {
+    private boolean mayBeProtected(String name, RequestPath path, ConditionResults results) {
         String file = RequestPath.bytesOf(name);
         if (!name.startsWith("/")) {
             String directory = path.decoded();
@@ -309,7 +311,7 @@ final class DestinationCheck {
             }
             file = directory + file;
         }
-        return !filters.containsAll(protectionOf(RequestPath.of(RequestPath.encode(file)), request));
+        return !filters.containsAll(protectionOf(RequestPath.of(RequestPath.encode(file)), results));
     }
 
     /**
@@ -390,12 +392,13 @@ final class DestinationCheck {
                             ? NO_SUBSTITUTE
                             : HeaderEdit.set(LocalContent.FILE_HEADER, String.join(" ", paths)));
             latest = latestSnapshot.get().upstreams();
+            ConditionResults results = new ConditionResults(request);
             if (route.upstream().endpoints().isEmpty()) {
                 // The application had no endpoint when the request arrived. Now that the server is known, add the
                 // access filters of other applications on that server.
-                add(protectionOf(RequestPath.of(forwarded), request));
+                add(protectionOf(RequestPath.of(forwarded), results));
             }
-            paths.forEach(path -> add(protectionOf(RequestPath.of(path), request)));
+            paths.forEach(path -> add(protectionOf(RequestPath.of(path), results)));
             latest = Map.of();
             return null;
         }

@@ -160,6 +160,13 @@ final class ConditionMatcher {
      */
     @Nullable
     String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+        String mismatch = mismatch(head, client, trusted);
+        return mismatch != null || fitsSuffix(path) ? mismatch : "suffixes";
+    }
+
+    /** Returns the name of the first setting that does not match, ignoring all settings that concern the path. */
+    @Nullable
+    String mismatch(RequestHead head, InetAddress client, boolean trusted) {
         if (!condition.domains().isEmpty() && !fitsHost(head.host())) {
             return "domains";
         }
@@ -174,7 +181,7 @@ final class ConditionMatcher {
                 return "headers";
             }
         }
-        return fitsSuffix(path) ? null : "suffixes";
+        return null;
     }
 
     /**

@@ -11,6 +11,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -179,14 +180,15 @@ final class ConditionalFilter implements RequestFilter {
      * @return the protective filter to run, or null if none applies
      */
     @Nullable
-    RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
+    RequestFilter forDestination(ConditionResults results, RequestPath destination) {
         // There is a rule for each rewrite, but the rules differ only in their paths. Test everything else just once,
         // because it can require a scan of the whole request.
-        RequestHead head = request.head();
-        if (written.when.mismatch(head, request.client(), request.trusted(), destination) != null) {
+        Predicate<ConditionMatcher> matches =
+                condition -> results.matchesApartFromPath(condition) && condition.fitsSuffix(destination);
+        if (!matches.test(written.when)) {
             return null;
         }
-        Map<Condition, Verdict> exemptions = exemptions(head, request.client(), request.trusted(), destination);
+        Map<Condition, Verdict> exemptions = exemptions(results.request().head(), matches);
         RequestFilter found = null;
         for (Rule rule : forDestination) {
             Verdict verdict = judgePath(rule, exemptions, destination);
@@ -237,22 +239,24 @@ final class ConditionalFilter implements RequestFilter {
         String mismatch = written.when.mismatch(head, client, trusted, path);
         return mismatch != null
                 ? new Verdict(null, mismatch)
-                : judgePath(written, exemptions(head, client, trusted, path), path);
+                : judgePath(
+                        written,
+                        exemptions(head, exception -> exception.mismatch(head, client, trusted, path) == null),
+                        path);
     }
 
     /**
      * Returns the verdict of each {@code unless} condition that matches if its paths do. Conditions that fail for another
      * reason, such as the HTTP method, are omitted.
      */
-    private Map<Condition, Verdict> exemptions(
-            RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+    private Map<Condition, Verdict> exemptions(RequestHead head, Predicate<ConditionMatcher> matches) {
         if (written.unless.isEmpty()) {
             return Map.of();
         }
         Map<Condition, Verdict> exemptions = new IdentityHashMap<>(written.unless.size());
         for (int i = 0; i < written.unless.size(); i++) {
             ConditionMatcher exception = written.unless.get(i);
-            if (exception.mismatch(head, client, trusted, path) != null) {
+            if (!matches.test(exception)) {
                 continue;
             }
             if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {

@@ -548,10 +548,10 @@ public final class FilterChain {
      * @param destination the path that is actually served
      * @param to receives the filters
      */
-    public void addSkippedProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
+    public void addSkippedProtection(ConditionResults results, RequestPath destination, List<RequestFilter> to) {
         for (ConditionalFilter conditional : pathProtection) {
-            RequestFilter filter = conditional.forDestination(request, destination);
-            if (filter != null && !conditional.isAppliedTo(request)) {
+            RequestFilter filter = conditional.forDestination(results, destination);
+            if (filter != null && !results.isApplied(conditional)) {
                 to.add(filter);
             }
         }
@@ -563,10 +563,10 @@ public final class FilterChain {
      *
      * @param to receives the filters
      */
-    public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
+    public void addAccessProtection(ConditionResults results, RequestPath destination, List<RequestFilter> to) {
         for (RequestFilter each : accessProtection) {
             RequestFilter filter = each instanceof ConditionalFilter conditional
-                    ? conditional.forDestination(request, destination)
+                    ? conditional.forDestination(results, destination)
                     : each;
             if (filter != null && filter.appliesToRewrittenRequests()) {
                 to.add(filter);

@@ -551,6 +551,37 @@ class ProtectedPathsTest {
         return files(server, List.of("/index.php"));
     }
 
+    @Test
+    void anEndpointCannotMultiplyTheCostOfConditionsByNamingManyFiles() throws IOException {
+        HttpEndpoint server = proxy.with(HttpEndpoint.start(exchange -> {
+            String line = LocalContent.FILE_HEADER + ": /admin\r\n";
+            exchange.raw("HTTP/1.1 204 No Content\r\n"
+                    + line.repeat(exchange.target().equals("/many") ? 17 : 1) + "\r\n");
+        }));
+        List<String> none = List.of();
+        List<Condition> searches = IntStream.range(0, 60)
+                .mapToObj(i ->
+                        new Condition(none, none, none, none, none, none, Map.of("X-Key", List.of("*z" + i + "*"))))
+                .toList();
+        proxy.start(site(
+                new ConditionalSpec(condition("paths=/admin"), searches, NOBODY), files(server, List.of("/admin"))));
+
+        long one = Long.MAX_VALUE;
+        long many = Long.MAX_VALUE;
+        for (int i = 0; i < 20; i++) {
+            one = Math.min(one, nanosToRefuse("/one"));
+            many = Math.min(many, nanosToRefuse("/many"));
+        }
+
+        assertThat(many).isLessThan(4 * one);
+    }
+
+    private long nanosToRefuse(String target) throws IOException {
+        long begin = System.nanoTime();
+        assertThat(outcome(target, "X-Key: " + "z".repeat(30_000))).isEqualTo("403");
+        return System.nanoTime() - begin;
+    }
+
     private RawClient waitingRequest(String target) throws IOException {
         RawClient client = proxy.client().head("GET " + target + " HTTP/1.1", "Host: a.test");
         await().until(() -> proxy.server().activeExchanges() > 0);
