@@ -282,16 +282,28 @@ class RewriteAndRespondTest {
         List<String> suffixes =
                 IntStream.range(0, 128).mapToObj(Integer::toString).toList();
         FilterSpec[] filters = new FilterSpec[200];
-        Arrays.setAll(filters, i -> rewrite("/", "/r" + i, ""));
+        // The new prefixes must not end in a digit, or the search for suffixes would stop at the first segment.
+        Arrays.setAll(filters, i -> rewrite("/", "/" + i + "r", ""));
         filters[0] = new ConditionalSpec(
                 new Condition(none, List.of("/x"), none, suffixes, none, none, Map.of()),
                 List.of(),
                 new DenySpec(List.of("0.0.0.0/0")));
         start(filters);
 
+        // The search ends at the first match. Compare the best times, which a busy machine hardly affects.
+        long noMatch = Long.MAX_VALUE;
+        long earlyMatch = Long.MAX_VALUE;
         for (int i = 0; i < 30; i++) {
-            assertThat(get("/z".repeat(15_000)).status()).isEqualTo(200);
+            noMatch = Math.min(noMatch, nanosToGet("/z".repeat(15_000)));
+            earlyMatch = Math.min(earlyMatch, nanosToGet("/1".repeat(15_000)));
         }
+        assertThat(noMatch).isLessThan(10 * earlyMatch);
         assertThat(get("/x/a127").status()).isEqualTo(403);
+    }
+
+    private long nanosToGet(String path) throws IOException {
+        long start = System.nanoTime();
+        assertThat(get(path).status()).isEqualTo(200);
+        return System.nanoTime() - start;
     }
 }
