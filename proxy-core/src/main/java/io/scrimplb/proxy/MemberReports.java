@@ -2,6 +2,7 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.HealthState;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -11,12 +12,14 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import io.scrimplb.proxy.upstream.Upstream;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
@@ -59,8 +62,8 @@ public final class MemberReports {
     /** The endpoints that {@link #tryStandbys} is probing right now, tracked so that none is probed twice at once. */
     private final Set<EndpointState> tried = ConcurrentHashMap.newKeySet();
 
-    /** The {@link System#nanoTime()} at which {@link #keepAwake} expires. Guarded by {@code this}. */
-    private long awakeUntilNanos = System.nanoTime();
+    /** The {@link System#nanoTime()} at which {@link #keepAwake} expires, by upstream. Guarded by {@code this}. */
+    private final Map<String, Long> awakeUntilNanos = new HashMap<>();
 
     MemberReports(EventLoops loops, Supplier<CompiledSpec> current, EndpointTrials trials, Prober prober) {
         this.trials = trials;
@@ -92,12 +95,56 @@ public final class MemberReports {
         });
     }
 
+    /** Returns the unqualified names of a member's paused or sleeping upstreams for which requests are waiting. */
+    public Set<String> awaited(String member) {
+        CompiledSpec spec = current.get();
+        Set<String> names = new HashSet<>();
+        for (Endpoint endpoint : spec.endpointsOf(member)) {
+            EndpointHealth health = endpoint.state().health();
+            if (health.hold().isWorthWaiting()
+                    && !health.outOfService()
+                    && spec.upstream(endpoint.key().upstream()).queue().size() > 0) {
+                names.add(upstreamOf(endpoint));
+            }
+        }
+        return names;
+    }
+
     /**
-     * For the given time, makes {@link #usage} report a waiting request to each member whose endpoints a new request
-     * could need. The members then start their sleeping applications, and keep the other applications awake.
+     * For the given time, makes {@link #usage} report a waiting request for an upstream, so that the member starts it.
+     *
+     * @param upstream the unqualified name
+     * @return the upstream's state on that member, or empty if it has no endpoint there
      */
-    public synchronized void keepAwake(Duration time) {
-        awakeUntilNanos = System.nanoTime() + time.toNanos();
+    public synchronized Optional<WakeProgress> keepAwake(String member, String upstream, Duration time) {
+        boolean found = false;
+        boolean starting = false;
+        Map<InetSocketAddress, String> running = new HashMap<>();
+        for (Endpoint endpoint : current.get().endpointsOf(member)) {
+            if (!upstreamOf(endpoint).equals(upstream)) {
+                continue;
+            }
+            found = true;
+            EndpointHealth health = endpoint.state().health();
+            if (!health.outOfService() && endpoint.weight() > 0) {
+                awakeUntilNanos.put(endpoint.key().upstream(), System.nanoTime() + time.toNanos());
+                starting |= health.hold().isWorthWaiting();
+                if (!health.isHeld()) {
+                    running.put(endpoint.address(), endpoint.name());
+                }
+            }
+        }
+        return found ? Optional.of(new WakeProgress(starting && running.isEmpty(), running)) : Optional.empty();
+    }
+
+    /** Amends a member's last report, as if the member had reported the outcome of starting an upstream. */
+    synchronized void endHold(String member, String upstream, boolean started) {
+        MemberReport last = reports.getOrDefault(member, new MemberReport(false, Set.of(), Set.of(), null, Map.of()));
+        Map<String, Hold> holds = new HashMap<>(last.holds());
+        holds.put(upstream, started ? Hold.NONE : Hold.START_FAILED);
+        Set<String> notReady = new HashSet<>(last.notReady());
+        notReady.removeIf(name -> name.equals(upstream) || name.startsWith(upstream + '/'));
+        put(member, new MemberReport(last.leaving(), last.draining(), notReady, last.load(), holds));
     }
 
     /** Discards the reports of all members except the given members. */
@@ -154,7 +201,7 @@ public final class MemberReports {
         Map<String, List<Endpoint>> earlier = withdrawn.stream()
                 .filter(endpoint -> endpoint.key().member().equals(member) && !hasFinished(endpoint))
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()));
-        boolean keepAwake = System.nanoTime() - awakeUntilNanos < 0;
+        awakeUntilNanos.values().removeIf(until -> System.nanoTime() - until >= 0);
         Map<String, UpstreamUsage> usage = new HashMap<>();
         spec.endpointsOf(member).stream()
                 .filter(endpoint -> upstreams.contains(upstreamOf(endpoint)))
@@ -162,7 +209,10 @@ public final class MemberReports {
                 .forEach((name, present) -> usage.put(
                         UpstreamSpec.localName(name),
                         UpstreamUsage.of(
-                                spec.upstream(name), present, earlier.getOrDefault(name, List.of()), keepAwake)));
+                                spec.upstream(name),
+                                present,
+                                earlier.getOrDefault(name, List.of()),
+                                awakeUntilNanos.containsKey(name))));
         return usage;
     }
 

@@ -18,6 +18,7 @@ import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -89,6 +90,10 @@ public final class ProxyEngine implements ProxyServer {
     private volatile Map<String, InetSocketAddress> boundAddresses = Map.of();
     private volatile long swaps;
     private boolean closed;
+
+    // The inputs of the current snapshot. Guarded by this.
+    private ProxySpec spec = ProxySpec.empty();
+    private Map<ListenerHandle, ListenerSpec> listenerSpecs = Map.of();
 
     private ProxyEngine(ProxyOptions options) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
@@ -175,6 +180,28 @@ public final class ProxyEngine implements ProxyServer {
             opening.put(listener, fresh);
         }
 
+        activate(wanted, next, handles, trust);
+
+        listeners.close(listeners.names().stream()
+                .filter(name -> !staying.contains(name))
+                .toList());
+        opening.forEach((listener, handle) -> {
+            SpecProblem problem = listeners.open(listener, handle);
+            if (problem != null) {
+                problems.add(problem);
+            }
+        });
+        problems.addAll(listeners.serveHttp3(wanted.tls().http3()));
+        listenerCounters.keySet().retainAll(listeners.names());
+        boundAddresses = listeners.addresses();
+        return List.copyOf(problems);
+    }
+
+    /** Makes the event loops use a new spec. Does not open or close listeners. */
+    private void activate(
+            ProxySpec wanted, CompiledSpec next, Map<ListenerHandle, ListenerSpec> handles, ProxyTrust trust) {
+        spec = wanted;
+        listenerSpecs = handles;
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
         Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
         // A draining backend must not get traffic through its new endpoints, so mark those endpoints before switching
@@ -193,20 +220,30 @@ public final class ProxyEngine implements ProxyServer {
         checks.follow(next.checked());
         TlsContextFactory.releaseLater(removed, loops);
         swaps++;
+    }
 
-        listeners.close(listeners.names().stream()
-                .filter(name -> !staying.contains(name))
-                .toList());
-        opening.forEach((listener, handle) -> {
-            SpecProblem problem = listeners.open(listener, handle);
-            if (problem != null) {
-                problems.add(problem);
-            }
-        });
-        problems.addAll(listeners.serveHttp3(wanted.tls().http3()));
-        listenerCounters.keySet().retainAll(listeners.names());
-        boundAddresses = listeners.addresses();
-        return List.copyOf(problems);
+    /**
+     * Forwards or fails the requests that wait for a member's application, after another proxy has tried to wake it.
+     * Unlike {@link #apply}, this also works during a drain.
+     *
+     * @param upstream the unqualified name
+     */
+    public synchronized void endHold(String member, String upstream, WakeProgress outcome) {
+        if (closed) {
+            return;
+        }
+        boolean started = !outcome.endpoints().isEmpty();
+        if (started) {
+            ProxySpec wanted = spec.withRouting(
+                    spec.routes(),
+                    spec.upstreams().stream()
+                            .map(one -> UpstreamSpec.localName(one.name()).equals(upstream)
+                                    ? outcome.applyTo(one, member)
+                                    : one)
+                            .toList());
+            activate(wanted, compiled.next(wanted), listenerSpecs, CompiledSpec.trust(wanted, new ArrayList<>()));
+        }
+        members.endHold(member, upstream, started);
     }
 
     /**

@@ -65,8 +65,7 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
                 endpoint -> all.add(of(endpoint, endpoint.state().retired() ? Role.WITHDRAWN : Role.SERVING)));
         boolean inService =
                 present.stream().anyMatch(endpoint -> !endpoint.state().health().outOfService());
-        boolean needed = keepAwake && (upstream.isHeld() || present.stream().anyMatch(Endpoint::fit));
-        int waiting = Math.max(upstream.queue().size(), needed ? 1 : 0);
+        int waiting = Math.max(upstream.queue().size(), keepAwake ? 1 : 0);
         return new UpstreamUsage(upstream.name(), inService ? waiting : 0, activity, all);
     }
 

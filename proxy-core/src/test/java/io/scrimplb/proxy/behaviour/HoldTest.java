@@ -9,6 +9,7 @@ import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.UpstreamUsage;
 import io.scrimplb.proxy.UpstreamUsage.OfEndpoint;
 import io.scrimplb.proxy.UpstreamUsage.Role;
+import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.partners.HttpEndpoint;
@@ -309,19 +310,47 @@ class HoldTest {
     }
 
     @Test
-    void keepingAwakeWakesAnApplicationOnlyIfNoEndpointIsAwake() {
-        proxy.start(SpecBuilder.web()
-                .upstream("app", BalancePolicy.ROUND_ROBIN, endpoint(a.address()), endpoint(b.address())));
-        proxy.server().members().keepAwake(Duration.ofHours(1));
+    void keepingAwakeCountsAsAWaitingRequestForThatApplicationOnly() {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        var members = proxy.server().members();
+        String member = member(a.address());
         hold(a.address(), Hold.SLEEPING);
+        assertThat(members.keepAwake(member, "other", Duration.ofHours(1))).isEmpty();
         assertThat(usage(a.address()).waiting()).isZero();
-        assertThat(usage(b.address()).waiting()).isOne();
 
-        hold(b.address(), Hold.START_FAILED);
+        assertThat(members.keepAwake(member, "app", Duration.ofHours(1))).contains(new WakeProgress(true, Map.of()));
         assertThat(usage(a.address()).waiting()).isOne();
 
-        proxy.server().members().keepAwake(Duration.ZERO);
+        hold(a.address(), Hold.START_FAILED);
+        assertThat(members.keepAwake(member, "app", Duration.ZERO)).contains(WakeProgress.FAILED);
         assertThat(usage(a.address()).waiting()).isZero();
+    }
+
+    @Test
+    void aDrainingProxySendsWaitingRequestsToTheAddressAtWhichTheApplicationWokeUp() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        String member = member(a.address());
+        hold(a.address(), Hold.SLEEPING);
+        assertThat(proxy.server().members().awaited(member)).isEmpty();
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        until(() -> proxy.server().members().awaited(member).contains("app"));
+        assertThat(proxy.server().drain(Duration.ZERO, false)).isFalse();
+
+        proxy.server().endHold(member, "app", new WakeProgress(false, Map.of(b.address(), "container")));
+
+        assertThat(client.response().text()).isEqualTo("b");
+    }
+
+    @Test
+    void waitingRequestsFailIfAnotherProxyCannotWakeTheApplication() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        hold(a.address(), Hold.SLEEPING);
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        until(() -> usage(a.address()).waiting() == 1);
+
+        proxy.server().endHold(member(a.address()), "app", WakeProgress.FAILED);
+
+        assertThat(client.response().status()).isEqualTo(503);
     }
 
     @Test

@@ -306,7 +306,7 @@ class DeployIT {
     }
 
     @Test
-    void aReplacementServesTheSleepingUnitOfTheLoadBalancerUnlessItIsDrained() throws Exception {
+    void aReplacementWakesTheUnitOfTheLoadBalancerOnlyForAClient() throws Exception {
         Hosted wiki = new Hosted("wiki");
         Admin admin = new Admin(wiki.adminPort);
         List<String> commands = new CopyOnWriteArrayList<>();
@@ -324,15 +324,29 @@ class DeployIT {
         first.awaitLog("load balancer ready");
         awaitAsleep(admin, commands, 0);
 
-        Scrimp second = assertServedDuringReplacement(wiki, first, replacement);
+        Scrimp second = replacement.start();
+        assertThat(first.awaitExit()).isZero();
+        assertThat(commands).isEmpty();
+
+        Scrimp third = assertServedDuringReplacement(wiki, second, replacement);
         awaitAsleep(admin, commands, 2);
+
+        Scrimp failing = replacement.start();
+        failing.awaitLog("using epoll");
+        try (HttpClientConnection client = new HttpClientConnection(listen[0])) {
+            client.send(wiki.host(), "/");
+            failing.kill();
+            third.awaitLog("can be replaced again");
+            assertThat(client.receive().body()).isEqualTo("awake");
+        }
+        awaitAsleep(admin, commands, 4);
 
         post(wiki.adminPort, "/api/v1/drain?app=wiki");
         replacement.start();
-        assertThat(second.awaitExit()).isZero();
+        assertThat(third.awaitExit()).isZero();
         assertThat(HttpClientConnection.get(listen[0], wiki.host(), "/").status())
                 .isEqualTo(503);
-        assertThat(commands).containsExactly("start", "stop");
+        assertThat(commands).containsExactly("start", "stop", "start", "stop");
     }
 
     /** Sends requests after the old process has left the cluster. Returns the new process. */
@@ -343,9 +357,10 @@ class DeployIT {
             Scrimp next = replacement.start();
             next.awaitLog("using epoll");
 
-            assertThat(existing.get(application.host(), "/").body()).isEqualTo("awake");
+            existing.send(application.host(), "/");
             try (WebSocketClient session = new WebSocketClient(listen[0], application.host())) {
                 before.awaitLog("has taken over");
+                assertThat(existing.receive().body()).isEqualTo("awake");
                 assertThat(session.echoes()).isTrue();
             }
             return next;

@@ -276,6 +276,37 @@ class PodmanIT {
         Figures.tell("added to the start of a sleeping container", added);
     }
 
+    @Test
+    void aReplacementWakesOnlyTheRequestedContainerBehindATunnel() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.server("host", 11);
+        Podman podman = new Podman(rig, fabric, "host", directory);
+        podman.image("wiki", SLEEPER);
+        podman.create("wiki", "wiki", "--label=scrimp.domains=wiki.test", "--label=scrimp.sleep-after=1h");
+        podman.create("blog", "wiki", "--label=scrimp.domains=blog.test", "--label=scrimp.sleep-after=1h");
+        Rig.Launch launch = rig.scrimp("lb", "--replace")
+                .under(fabric.on("host"))
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET);
+        Scrimp first = launch.start();
+        first.awaitLog("load balancer ready");
+        Scrimp backend = rig.scrimp("backend", "--join", "127.0.0.1", "--docker", "--tunnel", "on")
+                .under(fabric.on("host"))
+                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("DOCKER_HOST", "unix://" + podman.socket())
+                .start();
+        backend.awaitLog("wiki is not running");
+        backend.awaitLog("the tunnel to");
+        first.awaitLog("application wiki: routed");
+
+        launch.start().awaitLog("using epoll");
+
+        assertThat(fiftyRequests(fabric)).hasSize(3).allMatch(line -> line.matches("[0-9]+"));
+        assertThat(first.awaitExit()).isZero();
+        assertThat(podman.command("inspect", "--format", "{{.State.Running}}", "blog"))
+                .isEqualTo("false");
+    }
+
     private static List<String> lines(Scrimp process, String words) {
         return process.stderr().stream().filter(line -> line.contains(words)).toList();
     }

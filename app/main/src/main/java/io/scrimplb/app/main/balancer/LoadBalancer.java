@@ -10,6 +10,7 @@ import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.handover.HandoverState;
+import io.scrimplb.app.core.process.handover.Successor;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.routing.balancer.AccessLogSlot;
 import io.scrimplb.app.routing.balancer.BalancerCore;
@@ -17,9 +18,11 @@ import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.condition.WakeRelay;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.WakeProgress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +47,9 @@ public final class LoadBalancer implements RunningRole {
     private final BalancerCore core;
     private final ProxyEngine proxy;
     private final Features features;
+
+    /** Null until another load balancer has taken over. */
+    private volatile @Nullable WakeRelay wakeRelay;
 
     /** Assembles the features without starting them. */
     private LoadBalancer(BalancerCore core, Consumer<ProxyEngine> warmUp) {
@@ -119,13 +126,21 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
-     * Wakes the sleeping applications, as {@link MemberConditions#keepAwake} explains.
-     *
-     * @return the applications that are still starting or being deployed
+     * Returns the applications whose requests are being held back, because the application is being deployed or has to
+     * be woken up first. See {@link MemberConditions#held}.
      */
-    public Set<String> prepareRelease() {
-        core.conditions().keepAwake();
+    public Set<String> held() {
         return core.conditions().held();
+    }
+
+    /** Wakes an application for the load balancer that this one has replaced; see {@link Successor#wake}. */
+    public Optional<WakeProgress> wake(String member, String application) {
+        return features.isReleased() ? Optional.empty() : core.conditions().wake(member, application);
+    }
+
+    /** From now on, asks the successor to wake the applications for which requests wait. Call before {@link #drain}. */
+    public void wakeThrough(Successor successor) {
+        wakeRelay = new WakeRelay(proxy, core.conditions(), successor);
     }
 
     public ProxyEngine proxy() {
@@ -182,9 +197,11 @@ public final class LoadBalancer implements RunningRole {
         if (features.isReleased()) {
             core.extensions().forEach(BalancerExtension::replaced);
         }
-        // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so we
-        // would never learn when they are ready.
-        proxy.members().abandonHolds();
+        if (wakeRelay == null) {
+            // Stop holding requests for applications that are being deployed or woken up. We have left the cluster, so
+            // we would never learn when they are ready.
+            proxy.members().abandonHolds();
+        }
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
@@ -211,6 +228,10 @@ public final class LoadBalancer implements RunningRole {
 
     @Override
     public void close() {
+        WakeRelay relay = wakeRelay;
+        if (relay != null) {
+            relay.close();
+        }
         features.close();
     }
 

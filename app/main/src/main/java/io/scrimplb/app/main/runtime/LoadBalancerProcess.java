@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.core.process.handover.ReplaceableProcess;
 import io.scrimplb.app.core.process.handover.RunningProcess;
 import io.scrimplb.app.core.process.handover.ServiceManager;
+import io.scrimplb.app.core.process.handover.SuccessorProcess;
 import io.scrimplb.app.core.process.jvm.CompilerPriority;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -19,6 +20,7 @@ import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.Backoff;
@@ -309,8 +311,13 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     @Override
-    public Set<String> prepareRelease() {
-        return running.prepareRelease();
+    public Set<String> held() {
+        return running.held();
+    }
+
+    @Override
+    public Optional<WakeProgress> wake(String member, String application) {
+        return running.wake(member, application);
     }
 
     @Override
@@ -343,6 +350,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     @Override
     public void replaced(Set<ListenAddress> served) {
         running.proxy().handover().shareOnly(served);
+        running.wakeThrough(new SuccessorProcess(state));
         signals.retire();
     }
 
@@ -427,6 +435,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
 
     /** Drains and closes the old load balancer in the background. */
     private void retire(LoadBalancer before, LoadBalancer next) {
+        before.wakeThrough(new SuccessorProcess(state));
         retiring = Worker.runOnce("retire", () -> {
             before.drain();
             before.close();

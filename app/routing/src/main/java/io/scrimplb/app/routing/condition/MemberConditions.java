@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.condition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.handover.Successor;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
@@ -14,9 +15,11 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.MemberReports;
+import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.endpoint.EndpointLoad;
 import io.scrimplb.proxy.health.Hold;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -50,8 +53,8 @@ public final class MemberConditions implements MembershipEvents, Feature {
      */
     private static final Duration HOLD_AFTER_LEAVE = Duration.ofSeconds(3);
 
-    /** How long {@link #keepAwake} lasts. It expires by itself, because the replacement may be abandoned. */
-    private static final Duration KEEP_AWAKE = Duration.ofSeconds(10);
+    /** How long one call of {@link #wake} counts as a waiting request. */
+    private static final Duration KEEP_AWAKE = Duration.ofSeconds(1);
 
     private final Worker worker = Worker.named("drains");
     private final MemberReports endpoints;
@@ -74,6 +77,8 @@ public final class MemberConditions implements MembershipEvents, Feature {
 
     /** The entries of {@link #announcedDrains} that no report has superseded yet. */
     private final Map<String, Set<String>> unreportedDrains = new HashMap<>();
+
+    private String ownId = "";
 
     /** IDs of the backends that the orchestrator is removing. */
     private final Set<String> retired = new HashSet<>();
@@ -136,18 +141,29 @@ public final class MemberConditions implements MembershipEvents, Feature {
         }
     }
 
-    /**
-     * Asks the backends to wake their sleeping applications before this process is replaced. The process will still
-     * receive requests after it has left the cluster, when it can no longer wake an application.
-     */
-    public synchronized void keepAwake() {
-        endpoints.keepAwake(KEEP_AWAKE);
-        conditions.forEach((id, condition) -> {
-            String handle = handles.get(id);
-            if (handle != null) {
-                answer(id, handle, condition);
+    /** Wakes an application for the load balancer that this one has replaced; see {@link Successor#wake}. */
+    public synchronized Optional<WakeProgress> wake(String member, String application) {
+        String id = member.equals(Successor.SELF) ? ownId : member;
+        String handle = handles.get(id);
+        BackendCondition condition = conditions.get(id);
+        // Until a member has reported, its sleeping endpoints appear to be running.
+        if (handle == null || condition == null) {
+            return Optional.empty();
+        }
+        Optional<WakeProgress> progress = endpoints.keepAwake(handle, application, KEEP_AWAKE);
+        answer(id, handle, condition);
+        return progress;
+    }
+
+    /** Returns the paused or sleeping applications for which requests are waiting. */
+    synchronized List<WakeRelay.Awaited> awaited() {
+        List<WakeRelay.Awaited> all = new ArrayList<>();
+        handles.forEach((id, handle) -> {
+            for (String application : endpoints.awaited(handle)) {
+                all.add(new WakeRelay.Awaited(id.equals(ownId) ? Successor.SELF : id, handle, application));
             }
         });
+        return all;
     }
 
     /** Returns the names of the applications that are being deployed or woken up, in sorted order. */
@@ -170,6 +186,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     /** Discards the conditions of members that have left the cluster. */
     @Override
     public synchronized void viewChanged(ClusterView view) {
+        ownId = view.self().id();
         conditions.forEach((id, last) -> {
             if (view.member(id).isEmpty()
                     && last.drain()

@@ -34,6 +34,7 @@ final class HandoverConnection implements AutoCloseable {
     static final String RELEASED = "released";
     static final String READY = "ready";
     static final String GOODBYE = "goodbye";
+    static final String WAKE = "wake";
     static final String ABORT = "abort";
     static final String REASON = "reason";
 

@@ -157,14 +157,18 @@ public final class HandoverServer implements AutoCloseable {
                 connection.abort("the running process belongs to another user; run the new process as that user");
                 return;
             }
-            JsonNode hello = connection.receive(HandoverConnection.HELLO, ANSWER);
+            JsonNode first = connection.receive(HandoverConnection.WAKE, HandoverConnection.HELLO, ANSWER);
+            if (first.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.WAKE)) {
+                SuccessorProcess.answer(connection, first, process);
+                return;
+            }
             if (!busy.compareAndSet(false, true)) {
                 connection.abort("another process is about to replace the running process");
                 return;
             }
             boolean resumed;
             try {
-                resumed = greet(connection, hello);
+                resumed = greet(connection, first);
             } finally {
                 busy.set(false);
             }
@@ -226,7 +230,7 @@ public final class HandoverServer implements AutoCloseable {
                 return request;
             }
             ObjectNode answer = connection.message(HandoverConnection.HOLDS);
-            process.prepareRelease().forEach(answer.putArray("applications")::add);
+            process.held().forEach(answer.putArray("applications")::add);
             connection.send(answer);
         }
     }

@@ -8,7 +8,7 @@ import java.util.Set;
  * Callbacks that run in the old process while a new process takes over. The methods are declared in the order of the
  * handover's steps. They are called one at a time and may block.
  */
-public interface ReplaceableProcess {
+public interface ReplaceableProcess extends Successor {
     /** Returns the reason why the process cannot be replaced now, or empty if it can. May be called on any thread. */
     Optional<String> obstacle();
 
@@ -19,12 +19,10 @@ public interface ReplaceableProcess {
     boolean isReady();
 
     /**
-     * Begins to wake the sleeping applications, which this process cannot do after {@link #release}. Called repeatedly
-     * until the result is empty.
-     *
-     * @return the applications that are still starting or being deployed
+     * Returns the applications whose requests are queued during a deploy or startup. Replacing this process is delayed
+     * so that it can still forward those requests.
      */
-    Set<String> prepareRelease();
+    Set<String> held();
 
     /** Returns the sockets and keys for the new process. This process keeps ownership of the descriptors. */
     HandoverState offer();

@@ -182,7 +182,7 @@ public final class RunningProcess implements AutoCloseable {
 
     /**
      * Waits until the old process has finished deploying or waking up applications; see {@link
-     * ReplaceableProcess#prepareRelease}. An earlier handover would strand the requests queued for those applications. Returns
+     * ReplaceableProcess#held}. An earlier handover would strand the requests queued for those applications. Returns
      * early if the old process exits.
      *
      * @param limit the maximum wait

@@ -12,7 +12,6 @@
  *                                        welcome {protocol, version, pid, ready, holds}
  * warms up; can still exit without any effect
  * holds {}, if offered in the welcome; repeated until no application is held
- *                                        wakes the sleeping applications
  *                                        holds {applications}
  * sockets {to}
  *                                        sockets {listeners, ticket-keys, applications}; sends the descriptors to
@@ -32,6 +31,10 @@
  * <p>Both processes share the listening sockets, so either can accept a pending connection. The new process accepts no
  * connections until it sends {@code ready}. UDP ports are listed in the fields {@code udp-listeners} and {@code
  * udp-serves}, alongside the corresponding TCP fields.
+ *
+ * <p><b>Sleeping applications.</b> While it drains, the old process may hold requests for a sleeping application. It
+ * then connects to the handover socket, which now belongs to the new process, and sends {@code wake {member,
+ * application}}. It repeats this until the answer, {@code wake {starting, endpoints}}, tells it where to send them.
  *
  * <p><b>Failures.</b> A process that abandons the handover first sends {@code abort {reason}}. If the connection closes
  * without this message, the other process has died.

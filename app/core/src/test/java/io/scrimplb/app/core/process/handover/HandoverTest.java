@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.unix.FileDescriptor;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
@@ -84,13 +85,20 @@ class HandoverTest {
         }
 
         @Override
-        public Set<String> prepareRelease() {
+        public Set<String> held() {
             return questionsUntilRelease.getAndDecrement() > 0 ? Set.of("blog") : Set.of();
         }
 
         @Override
         public HandoverState offer() {
             return new HandoverState(Map.of(ADDRESS, List.of(pipe[0].intValue())), List.of(new byte[] {1, 2}), 7, 3);
+        }
+
+        @Override
+        public Optional<WakeProgress> wake(String member, String application) {
+            return member.equals("web1")
+                    ? Optional.of(new WakeProgress(false, Map.of(ADDRESS.address(), application)))
+                    : Optional.empty();
         }
 
         @Override
@@ -131,6 +139,16 @@ class HandoverTest {
 
     private void awaitCalls(String... expected) {
         await().untilAsserted(() -> assertThat(calls).containsExactly(expected));
+    }
+
+    @Test
+    void aReplacedProcessLearnsWhereAnApplicationHasWokenUp() {
+        Successor successor = new SuccessorProcess(state);
+
+        assertThat(successor.wake("web1", "blog")).contains(new WakeProgress(false, Map.of(ADDRESS.address(), "blog")));
+        assertThat(successor.wake("web2", "blog")).isEmpty();
+        server.close();
+        assertThat(successor.wake("web1", "blog")).isEmpty();
     }
 
     @Test
