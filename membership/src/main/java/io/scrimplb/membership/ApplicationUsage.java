@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Map;
 
@@ -11,9 +12,14 @@ import java.util.Map;
  * @param activity a value that changes whenever that backend's endpoints start or finish a request or session
  * @param versions the state of each version of the application; filled in only during a deploy that uses {@link
  *     HoldMode#CANARY} or {@link HoldMode#SWITCH}
+ * @param drained whether all of that backend's endpoints are drained or disabled
  */
 public record ApplicationUsage(
-        int waiting, long activity, List<OfEndpoint> endpoints, Map<String, VersionState> versions) {
+        int waiting,
+        long activity,
+        List<OfEndpoint> endpoints,
+        Map<String, VersionState> versions,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean drained) {
     /** The maximum number of simultaneous deploys that a load balancer monitors for one backend. */
     public static final int MAX_DEPLOYS = 32;
 

@@ -14,8 +14,9 @@ import java.util.List;
  * @param upstream the full name of the application's upstream
  * @param waiting the number of queued requests and sessions, or 0 if this member has no endpoint in service
  * @param activity a counter that grows whenever a request starts or ends; compare two readings to detect traffic
+ * @param drained whether all of the member's endpoints are drained or disabled
  */
-public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints) {
+public record UpstreamUsage(String upstream, int waiting, long activity, List<OfEndpoint> endpoints, boolean drained) {
     public UpstreamUsage {
         endpoints = List.copyOf(endpoints);
     }
@@ -66,7 +67,8 @@ public record UpstreamUsage(String upstream, int waiting, long activity, List<Of
         boolean inService =
                 present.stream().anyMatch(endpoint -> !endpoint.state().health().outOfService());
         int waiting = Math.max(upstream.queue().size(), keepAwake ? 1 : 0);
-        return new UpstreamUsage(upstream.name(), inService ? waiting : 0, activity, all);
+        return new UpstreamUsage(
+                upstream.name(), inService ? waiting : 0, activity, all, !inService && !present.isEmpty());
     }
 
     private static OfEndpoint of(Endpoint endpoint, Role role) {

@@ -53,7 +53,8 @@ class ConditionJsonTest {
                                         2,
                                         List.of(new ApplicationUsage.OfEndpoint(
                                                 "3000", ApplicationUsage.EndpointRole.WITHDRAWN, true, 3, 4)),
-                                        Map.of("", ApplicationUsage.VersionState.REPLACED))))),
+                                        Map.of("", ApplicationUsage.VersionState.REPLACED),
+                                        true)))),
                 new WireMessage.Progress(new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of())),
                 new WireMessage.Progress(new DrainProgress(
                         7, Map.of("a", 1, "b", Integer.MAX_VALUE), Set.of("b"), List.of(), Map.of())));

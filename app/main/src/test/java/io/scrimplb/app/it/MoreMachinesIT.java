@@ -24,6 +24,16 @@ class MoreMachinesIT {
     private final int port = Ports.listen();
 
     @Test
+    void anInvitationRequestedDuringStartupCausesNoInternalError() throws Exception {
+        Machine first = machine("first");
+        Scrimp balancer = first.start("lb");
+
+        first.awaitLine("invite", "scrimp backend --join .*");
+
+        assertThat(balancer.report()).doesNotContain("please report this");
+    }
+
+    @Test
     void anInvitedMachineIsServedThroughATunnelUntilItIsRevoked() throws Exception {
         Machine first = machine("first");
         first.startBalancer();
@@ -104,7 +114,7 @@ class MoreMachinesIT {
     }
 
     @Test
-    void addSaysThatTheOperatorHasDrainedTheBackend() throws Exception {
+    void addAndDeploySayThatTheOperatorHasDrainedTheBackend() throws Exception {
         Machine first = machine("first");
         first.config()
                 .putObject("load-balancer-config")
@@ -120,6 +130,9 @@ class MoreMachinesIT {
 
         assertThat(add.awaitExit()).isZero();
         assertThat(add.report()).contains("'scrimp drain --backend web --undo'");
+        assertThat(web.run("deploy", "shop", "--", "true")).contains("scrimp drain --backend", "still drained");
+        String target = String.valueOf(rig.closing(TestEndpoint.named("new")).port());
+        assertThat(web.run("deploy", "shop", "--to", target)).contains("scrimp drain --backend");
     }
 
     @Test

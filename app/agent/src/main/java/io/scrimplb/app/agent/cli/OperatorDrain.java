@@ -90,7 +90,7 @@ final class OperatorDrain {
                 loadBalancer.get("/api/v1/status", Members.class).members()) {
             if (member.role() == Role.BACKEND) {
                 hosts.put(member.name(), member.host());
-                if (!member.state().equals(MemberStatus.Condition.AWAY.label())) {
+                if (member.state() != MemberStatus.Condition.AWAY) {
                     present.add(member.name());
                 }
             }

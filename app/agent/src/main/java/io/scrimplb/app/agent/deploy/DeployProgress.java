@@ -103,6 +103,14 @@ final class DeployProgress {
         }
     }
 
+    /** Warns about a drain that was requested on a load balancer. A local drain is reported when the deploy starts. */
+    void warnOfOperatorDrain(ApplicationHost host, FleetUsage usage) {
+        if (usage.isDrained() && host.drainReminder(application).isEmpty()) {
+            warn(application + " is drained or disabled on this machine, and receives no requests here until the"
+                    + " operator runs 'scrimp drain --backend NAME --undo' on a load balancer");
+        }
+    }
+
     void end(State result, String line) {
         say(line);
         state = result;

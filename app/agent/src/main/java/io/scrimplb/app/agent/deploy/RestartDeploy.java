@@ -205,11 +205,12 @@ final class RestartDeploy implements Deploy {
                         .noneMatch(one -> one.name().equals(Application.STOPPED)
                                 && one.role() != ApplicationUsage.EndpointRole.WITHDRAWN);
         if (known || progress.hasTaken(ANSWER, nowNanos)) {
+            progress.warnOfOperatorDrain(host, usage);
             progress.end(
                     interrupted ? State.FAILED : State.DONE,
                     (interrupted ? "the deploy was interrupted; " : "")
                             + name
-                            + (host.drainReminder(name).isEmpty()
+                            + (host.drainReminder(name).isEmpty() && !usage.isDrained()
                                     ? " is healthy and serving again"
                                     : " is healthy, but still drained"));
         }

@@ -264,6 +264,7 @@ final class SwitchDeploy implements Deploy {
         if (streams > 0) {
             progress.say(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
         }
+        progress.warnOfOperatorDrain(host, usage);
         Set<String> others = records.usersOf(leaving, host.defined()).keySet();
         String advice = others.isEmpty() ? "you may stop " + old : old + " still serves " + String.join(", ", others);
         String target = Release.label(coming)

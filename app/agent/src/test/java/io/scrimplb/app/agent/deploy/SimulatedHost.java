@@ -145,7 +145,7 @@ final class SimulatedHost implements ApplicationHost, Service {
                 !balancer.blocked.contains(endpoint),
                 balancer.requests.getOrDefault(endpoint, 0),
                 balancer.streams.getOrDefault(endpoint, 0))));
-        return new ApplicationUsage(balancer.waiting, balancer.activity, endpoints, balancer.versions);
+        return new ApplicationUsage(balancer.waiting, balancer.activity, endpoints, balancer.versions, false);
     }
 
     @Override

@@ -93,7 +93,7 @@ class DrainCommandTest {
                         Map.of("blog", 1),
                         Set.of(),
                         List.of(),
-                        Map.of("blog", new ApplicationUsage(0, 0, List.of(socket), Map.of()))));
+                        Map.of("blog", new ApplicationUsage(0, 0, List.of(socket), Map.of(), false))));
 
         assertThat(run("blog", "--wait")).isZero();
         assertThat(out.toString()).contains("drained: blog; 1 WebSocket, stream or UDP flow is still open");

@@ -77,6 +77,13 @@ class OperatorDrainTest {
     }
 
     @Test
+    void anAbsentEarlierProcessDoesNotMakeTheDrainTemporary() {
+        assertThat(run("--backend", "web-2-b2")).isZero();
+
+        assertThat(changes).containsExactly("members/web-2 {\"state\":\"draining\"}");
+    }
+
+    @Test
     void drainsAllOfABackendAndSaysWhatFollows() {
         assertThat(run("--backend", "web-1")).isZero();
 
@@ -218,14 +225,14 @@ class OperatorDrainTest {
     }
 
     private static Status status() {
-        List<MemberStatus> members = Stream.of("web-1 a1", "web-2 b2", "web-3 c3", "web-3 d4")
+        List<MemberStatus> members = Stream.of("web-1 a1", "web-2 b2", "web-2 old", "web-3 c3", "web-3 d4")
                 .map(name -> new MemberStatus(
                         name,
                         name.replace(' ', '-'),
                         name.split(" ")[0],
                         Role.BACKEND,
                         AddressText.parse("10.0.0.7:10000"),
-                        MemberStatus.Condition.CONFIRMED,
+                        name.endsWith("old") ? MemberStatus.Condition.AWAY : MemberStatus.Condition.CONFIRMED,
                         false,
                         null))
                 .toList();

@@ -27,6 +27,7 @@ import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -121,6 +122,8 @@ public final class MachineResource implements Feature, MembershipEvents {
             Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
             String host = member.map(MemberStatus::host).orElse(listing.name());
             String handle = member.map(MemberStatus::handle).orElse(host);
+            Optional<InetSocketAddress> address =
+                    member.map(MemberStatus::address).or(() -> listing.present().map(Member::address));
             boolean away = listing.present().isEmpty();
             // The console normally shows one row per machine. A process gets a separate row if it needs its own Revoke
             // button (tenants) or a warning about an outdated secret.
@@ -136,8 +139,8 @@ public final class MachineResource implements Feature, MembershipEvents {
                     listing.credential(),
                     listing.joinedBy(),
                     away ? MachineEntry.AWAY : listing.hasPresentSecret() ? MachineEntry.UP : MachineEntry.OLD_SECRET,
-                    listing.present().map(present -> AddressText.of(present.address())),
-                    listing.present().map(present -> AddressText.host(present.address())),
+                    address.map(AddressText::of),
+                    address.map(AddressText::host),
                     ClaimsJson.texts(listing.claims()),
                     !listing.claims().isOperator(),
                     host,

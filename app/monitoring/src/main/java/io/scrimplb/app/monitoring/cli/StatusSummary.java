@@ -130,7 +130,11 @@ final class StatusSummary {
     /** Formats the number of members with a role, such as "2 backends". */
     static String count(Status fleet, Role role) {
         return count(
-                fleet.members().stream().filter(member -> member.role() == role).count(), name(role));
+                fleet.members().stream()
+                        .filter(member ->
+                                role == Role.LOAD_BALANCER ? member.isJoinedLoadBalancer() : member.role() == role)
+                        .count(),
+                name(role));
     }
 
     static String name(Role role) {

@@ -126,19 +126,19 @@ public final class PeerProbe implements Feature {
         // Use a separate thread for the timeouts. The main worker may be blocked while it probes the ports of another
         // load balancer.
         try (Worker timers = Worker.named("doctor-ask")) {
+            Map<String, String> names = peers.view().map(PeerView::displayNames).orElse(Map.of());
             List<CompletableFuture<PeerResult>> results = peers.view().map(PeerView::others).orElse(List.of()).stream()
-                    .map(other -> ask(other, request, timers))
+                    .map(other -> ask(other, names.getOrDefault(other.id(), other.name()), request, timers))
                     .toList();
             return results.stream().map(CompletableFuture::join).toList();
         }
     }
 
-    private CompletableFuture<PeerResult> ask(Member other, Request request, Worker timers) {
+    private CompletableFuture<PeerResult> ask(Member other, String name, Request request, Worker timers) {
         long sentAt = clock.millis();
         return peers.ask(question, List.of(other.id()), request, limit, timers)
                 .thenApply(answers -> new PeerResult(
-                        other.name(),
-                        Optional.ofNullable(answers.get(other.id())).map(response -> observe(response, sentAt))));
+                        name, Optional.ofNullable(answers.get(other.id())).map(response -> observe(response, sentAt))));
     }
 
     private Response respond(Member to, Request request, long receivedAt) {

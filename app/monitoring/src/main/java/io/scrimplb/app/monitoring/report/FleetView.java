@@ -9,7 +9,9 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
+import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.report.LocalReport.ProcessEntry;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -18,7 +20,6 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.JsonBinding;
 import java.lang.ref.WeakReference;
 import java.time.Clock;
@@ -247,12 +248,33 @@ public final class FleetView implements Feature {
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
-            case PROBLEMS ->
-                list.addAll(Entries.write(ProblemMerge.merge(
-                        byName, silent.stream().map(Member::name).toList())));
+            case PROBLEMS -> list.addAll(Entries.write(ProblemMerge.merge(byName, clusterProblems(members, silent))));
             default -> union(byName, list);
         }
         return merged;
+    }
+
+    /** Returns the problems that no load balancer can detect about itself. */
+    private List<Problem> clusterProblems(List<Member> others, List<Member> silent) {
+        if (others.isEmpty()) {
+            return List.of();
+        }
+        PeerView view = peers.view().orElseThrow();
+        Map<String, String> names = view.displayNames();
+        if (!silent.isEmpty()) {
+            // Skip the comparison of listeners, which would wait for the same load balancers again.
+            return silent.stream()
+                    .map(member -> MonitoringProblem.BALANCER_STATUS_MISSING
+                            .about(member.name())
+                            .withArgument(Problem.NAME, names.getOrDefault(member.id(), member.name())))
+                    .toList();
+        }
+        Map<String, List<ListenerStatus.Entry>> listeners = new TreeMap<>();
+        askAll(FleetPart.LISTENERS, "")
+                .forEach((id, entries) -> listeners.put(
+                        names.getOrDefault(id.isEmpty() ? view.self().id() : id, id),
+                        Entries.read(entries, ListenerStatus.Entry.class)));
+        return ProblemMerge.missingHttps(listeners);
     }
 
     /**
@@ -336,7 +358,7 @@ public final class FleetView implements Feature {
                 .mapToDouble(process -> process.figures().requestsPerSecond())
                 .sum();
         List<MemberStatus> members = new ArrayList<>(local.status().members());
-        members.removeIf(member -> member.role() != Role.LOAD_BALANCER);
+        members.removeIf(member -> !member.isJoinedLoadBalancer());
         for (MemberStatus member : members) {
             ObjectNode entry = list.addObject();
             entry.put("name", member.handle());

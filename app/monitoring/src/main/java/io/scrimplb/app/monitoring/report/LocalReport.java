@@ -242,7 +242,7 @@ public final class LocalReport {
     }
 
     Stream<ListenerStatus> listeners() {
-        return status.get().listeners().stream();
+        return recentStatus().listeners().stream();
     }
 
     Stream<CertificateEntry> certificates() {

@@ -4,10 +4,12 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
+import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +38,9 @@ final class ProblemMerge {
      * combined. To keep the result deterministic, the text comes from the load balancer whose name sorts first.
      *
      * @param responses each load balancer's list of {@link Identified} entries, keyed by its name
-     * @param unanswered the host names of the load balancers that have not sent their lists
+     * @param further problems that the caller has just detected
      */
-    static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<String> unanswered) {
+    static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<Problem> further) {
         Map<String, ProblemEntry> merged = new TreeMap<>();
         new TreeMap<>(responses).forEach((loadBalancer, entries) -> {
             for (Identified reported : Entries.read(entries, Identified.class)) {
@@ -51,12 +53,45 @@ final class ProblemMerge {
                         shown.withReporters(reporters, since.isBefore(shown.since()) ? since : shown.since()));
             }
         });
-        for (String name : unanswered) {
-            Identified silent = Identified.of(
-                    MonitoringProblem.BALANCER_STATUS_MISSING.about(name).withSince(Instant.now()));
-            merged.putIfAbsent(silent.identity, silent.problem);
+        for (Problem problem : further) {
+            Identified found = Identified.of(problem.withSince(Instant.now()));
+            merged.putIfAbsent(found.identity, found.problem);
         }
         return merged.values().stream()
                 .sorted(Comparator.comparing(ProblemEntry::severity).thenComparing(ProblemEntry::since));
+    }
+
+    /**
+     * Reports each load balancer that serves plain HTTP where another one uses HTTPS.
+     *
+     * @param listeners the listeners of each load balancer, keyed by its name
+     */
+    static List<Problem> missingHttps(Map<String, List<ListenerStatus.Entry>> listeners) {
+        List<Problem> problems = new ArrayList<>();
+        listeners.forEach((name, own) -> listeners.entrySet().stream()
+                .filter(other -> lacksHttps(own, other.getValue()))
+                .findFirst()
+                .ifPresent(
+                        other -> problems.add(MonitoringProblem.BALANCER_WITHOUT_HTTPS.about(name, other.getKey()))));
+        return problems;
+    }
+
+    private static boolean lacksHttps(List<ListenerStatus.Entry> own, List<ListenerStatus.Entry> other) {
+        List<String> plain = openPorts(own, "http");
+        List<String> encrypted = openPorts(other, "https");
+        if (plain.isEmpty() || encrypted.isEmpty()) {
+            return false;
+        }
+        // An HTTPS listener alone proves little, because local names get one without any settings.
+        return own.stream().noneMatch(listener -> listener.protocol().equals("https"))
+                || !Collections.disjoint(plain, encrypted)
+                || !Collections.disjoint(plain, openPorts(other, "redirect"));
+    }
+
+    private static List<String> openPorts(List<ListenerStatus.Entry> listeners, String protocol) {
+        return listeners.stream()
+                .filter(listener -> listener.bound() && listener.protocol().equals(protocol))
+                .map(ListenerStatus.Entry::name)
+                .toList();
     }
 }

@@ -3,7 +3,6 @@ package io.scrimplb.app.monitoring.report;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;
 import java.time.Duration;
@@ -210,7 +209,7 @@ final class UsageLedger {
         }
         accounts.values().removeIf(account -> account.absentSeconds > KEPT_SECONDS);
         evict();
-        alone = status.members().stream().noneMatch(member -> member.role() == Role.LOAD_BALANCER && !member.self());
+        alone = status.members().stream().noneMatch(member -> member.isJoinedLoadBalancer() && !member.self());
     }
 
     private static boolean isAvailable(ApplicationStatus application) {

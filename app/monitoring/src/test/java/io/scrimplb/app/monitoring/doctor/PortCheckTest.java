@@ -11,6 +11,8 @@ import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -56,6 +58,18 @@ class PortCheckTest {
         other.close();
         cluster.close();
         open.close();
+    }
+
+    @Test
+    void loadBalancersWithTheSameNameAreToldApartByAddress() {
+        var namesake = new Member("twin", "lb-a", Role.LOAD_BALANCER, AddressText.parse("127.0.0.2:9999"));
+        try (PeerProbe twin = new PeerProbe(network.join(namesake, new Peers()))) {
+            twin.open(new FeatureContext());
+
+            assertThat(own.probe(List.of()))
+                    .extracting(PeerProbe.PeerResult::name)
+                    .containsExactly("lb-b", "lb-a (127.0.0.2:9999)");
+        }
     }
 
     @Test

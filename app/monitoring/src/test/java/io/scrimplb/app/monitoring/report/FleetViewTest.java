@@ -64,6 +64,20 @@ final class FleetViewTest {
     }
 
     @Test
+    void loadBalancersThatServeHttpsSitesAsPlainHttpAreReportedEverywhere() {
+        fleet.get("lb-a").listeners = Map.of(80, "redirect", 443, "https");
+        fleet.get("lb-b").listeners = Map.of(80, "http");
+        fleet.get("lb-c").listeners = Map.of(80, "http", 443, "https");
+
+        assertThat(fleet.values())
+                .allSatisfy(balancer -> assertThat(balancer.view.problems())
+                        .map(entry -> entry.toProblem().summary())
+                        .containsExactlyInAnyOrder(
+                                "The load balancer lb-b serves HTTPS sites as plain HTTP",
+                                "The load balancer lb-c serves HTTPS sites as plain HTTP"));
+    }
+
+    @Test
     void anyLoadBalancerAddsTheTrafficOfAllAndTakesPercentilesOfAllRequests() {
         serve("lb-a", "blog", 98, 10);
         serve("lb-b", "blog", 1, 900);

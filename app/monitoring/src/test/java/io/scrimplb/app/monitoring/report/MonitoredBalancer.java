@@ -43,6 +43,9 @@ final class MonitoredBalancer {
     final List<ApplicationStatus> applications = new ArrayList<>();
     final List<Problem> problems = new ArrayList<>();
     final Map<String, Reason> reasons = new HashMap<>();
+    /** The protocol of each port. */
+    volatile Map<Integer, String> listeners = Map.of(443, "https");
+
     /** How far its clock is ahead of that of the others. */
     volatile Duration ahead = Duration.ZERO;
 
@@ -120,7 +123,13 @@ final class MonitoredBalancer {
                                 null))
                         .toList(),
                 applications,
-                List.of(new ListenerStatus(ListenPort.tcp(443), AddressText.parse("*:443"), "https", true)),
+                listeners.entrySet().stream()
+                        .map(port -> new ListenerStatus(
+                                ListenPort.tcp(port.getKey()),
+                                AddressText.parse("*:" + port.getKey()),
+                                port.getValue(),
+                                true))
+                        .toList(),
                 List.of(),
                 problems,
                 List.of(),

@@ -15,6 +15,7 @@ import io.scrimplb.app.routing.problems.ProblemMonitor;
 import io.scrimplb.app.routing.problems.ReportedProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.proxy.ProxyEngine;
@@ -43,6 +44,7 @@ public final class LoadBalancerStatus implements Feature {
     private final Supplier<Set<String>> absent;
     private final boolean secured;
     private final ReportedProblems reported = new ReportedProblems();
+    private final MovedBackends moved = new MovedBackends();
     private final ProblemMonitor problems;
     private volatile Supplier<List<Problem>> listed = List::of;
     private int problemsHash;
@@ -78,6 +80,7 @@ public final class LoadBalancerStatus implements Feature {
     public void open(FeatureContext context) {
         listed = context::problems;
         context.addListener(reported);
+        context.addListener(moved);
         context.addCheck(problems::check);
         context.addProblems(() -> EndpointProblems.surplus(proxy));
         context.addProblems(() -> listen.problem().isEmpty() || !usesDefaultPort()
@@ -106,10 +109,12 @@ public final class LoadBalancerStatus implements Feature {
                     return condition == null ? application : application.with(condition);
                 })
                 .toList();
+        List<MemberStatus> members =
+                moved.withCurrentAddresses(routed.registry().members());
         List<CertificateStatus> served = certificates.status();
         ProblemMonitor.Result judged = problems.judge(
                 new ProblemMonitor.State(
-                        routed.registry().members(),
+                        members,
                         applications,
                         served,
                         EndpointProblems.causes(proxy),
@@ -124,7 +129,7 @@ public final class LoadBalancerStatus implements Feature {
                 Duration.ofNanos(System.nanoTime() - startNanos),
                 secured,
                 routed.revision(),
-                routed.registry().members(),
+                members,
                 judged.applications(),
                 withHttp3(routed.listeners()),
                 served,

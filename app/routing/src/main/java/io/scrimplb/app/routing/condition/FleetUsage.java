@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  */
 public record FleetUsage(List<Answer> answers, List<String> unanswered, List<String> unreachable) {
     /** An empty report, used for a load balancer whose response does not mention the application. */
-    static final ApplicationUsage UNUSED = new ApplicationUsage(0, 0, List.of(), Map.of());
+    static final ApplicationUsage UNUSED = new ApplicationUsage(0, 0, List.of(), Map.of(), false);
 
     /** One load balancer's report, together with that load balancer's ID and name. */
     public record Answer(String id, String name, ApplicationUsage usage) {}
@@ -24,6 +24,12 @@ public record FleetUsage(List<Answer> answers, List<String> unanswered, List<Str
     /** Returns whether there is at least one load balancer and every load balancer has responded. */
     public boolean isComplete() {
         return unanswered.isEmpty() && !answers.isEmpty();
+    }
+
+    /** Returns whether all load balancers that have responded keep the application out of service on this machine. */
+    public boolean isDrained() {
+        return !answers.isEmpty()
+                && answers.stream().allMatch(answer -> answer.usage().drained());
     }
 
     /** Returns the number of requests and TCP sessions that are waiting for an endpoint. */

@@ -84,7 +84,8 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
                                 found.waiting(),
                                 found.activity(),
                                 found.endpoints().stream().map(UsageAnswers::of).toList(),
-                                deployed.contains(name) ? versions.apply(found.upstream()) : Map.of())));
+                                deployed.contains(name) ? versions.apply(found.upstream()) : Map.of(),
+                                found.drained())));
         return usage;
     }
 

@@ -225,16 +225,7 @@ record MemberSource(
 
     MemberStatus status() {
         return new MemberStatus(
-                member.id(),
-                handle,
-                name(),
-                // A member that has left is remembered only for the applications that it hosts. Show it as a backend,
-                // even if it was a load balancer.
-                absence == null ? member.role() : Role.BACKEND,
-                member.address(),
-                condition(),
-                self,
-                claims());
+                member.id(), handle, name(), member.role(), member.address(), condition(), self, claims());
     }
 
     private MemberStatus.Condition condition() {

@@ -38,7 +38,7 @@ public record MemberStatus(
         /** A member that does not answer. */
         SUSPECTED("suspected"),
         /**
-         * A backend that has left the cluster. Its applications may still be running, so their endpoints are kept as a
+         * A member that has left the cluster. Its applications may still be running, so their endpoints are kept as a
          * fallback for applications that have no other backend.
          */
         AWAY("away");
@@ -54,12 +54,21 @@ public record MemberStatus(
         }
     }
 
+    /** Returns whether this is a load balancer that has not left the cluster. */
+    public boolean isJoinedLoadBalancer() {
+        return role == Role.LOAD_BALANCER && condition != Condition.AWAY;
+    }
+
+    public MemberStatus withAddress(InetSocketAddress current) {
+        return new MemberStatus(id, handle, host, role, current, condition, self, claims);
+    }
+
     /**
      * Returns the healthy backend on the same machine as this load balancer, so that both can be displayed together.
      * Returns empty unless they are the only two members on that machine.
      */
     public Optional<MemberStatus> backendBeside(List<MemberStatus> members) {
-        if (role != Role.LOAD_BALANCER) {
+        if (!isJoinedLoadBalancer()) {
             return Optional.empty();
         }
         List<MemberStatus> others = members.stream()

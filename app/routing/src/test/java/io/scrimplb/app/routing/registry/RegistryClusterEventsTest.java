@@ -44,6 +44,21 @@ class RegistryClusterEventsTest {
     }
 
     @Test
+    void anAbsentLoadBalancerKeepsItsRole() {
+        cluster.joinLoadBalancer("lb2");
+        cluster.announce("lb2", http("wiki"));
+        cluster.leave("lb2");
+
+        assertThat(cluster.registry.status().members())
+                .filteredOn(member -> member.condition() == MemberStatus.Condition.AWAY)
+                .singleElement()
+                .satisfies(member -> {
+                    assertThat(member.role()).isEqualTo(Role.LOAD_BALANCER);
+                    assertThat(member.isJoinedLoadBalancer()).isFalse();
+                });
+    }
+
+    @Test
     void aLoadBalancerThatJoinsOrLeavesChangesNoRoute() {
         long revision = cluster.registry.spec().revision();
         assertThat(events(cluster.joinLoadBalancer("lb2"))).containsExactly("LOAD_BALANCER join");

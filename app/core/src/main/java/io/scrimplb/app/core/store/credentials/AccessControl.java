@@ -85,7 +85,7 @@ public final class AccessControl implements Feature, ApiTokens {
     /**
      * Creates the feature.
      *
-     * @param cluster supplies the membership; not called before the feature starts
+     * @param cluster supplies the membership; throws {@link IllegalStateException} until the cluster has been joined
      */
     public AccessControl(CredentialStore store, ClusterIdentity identity, Roster roster, Supplier<Membership> cluster) {
         this.store = store;
@@ -205,7 +205,12 @@ public final class AccessControl implements Feature, ApiTokens {
 
     /** Returns the advertised addresses of all load balancers, starting with this one. */
     private List<Seed> advertised() {
-        ClusterView view = cluster.get().view();
+        ClusterView view;
+        try {
+            view = cluster.get().view();
+        } catch (IllegalStateException notJoinedYet) {
+            throw new RefusedException("this load balancer is still starting; try again in a moment");
+        }
         return Stream.concat(Stream.of(view.self()), view.members().stream())
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .map(member -> new Seed(
