@@ -5,6 +5,7 @@ import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.Route;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.RequestPacer;
 import java.util.Objects;
@@ -102,7 +103,8 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     long heapBytes() {
-        return (head == null ? 0 : head.bytes.length) + (question == null ? 0 : question.keptBytes());
+        return (head == null ? 0 : Footprint.HELD_REQUEST + head.bytes.length + head.lines.indexBytes())
+                + (question == null ? 0 : question.keptBytes());
     }
 
     FilterChain chain() {

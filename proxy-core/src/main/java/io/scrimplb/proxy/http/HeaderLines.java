@@ -268,4 +268,9 @@ public final class HeaderLines {
         valueEnd = Arrays.copyOf(valueEnd, size);
         kind = Arrays.copyOf(kind, size);
     }
+
+    /** Returns the heap used by the five arrays that describe the lines. It can exceed the size of the lines. */
+    public int indexBytes() {
+        return 5 * Integer.BYTES * kind.length;
+    }
 }

@@ -47,6 +47,9 @@ public final class Footprint {
     /** The memory used by one request or session, not counting the bytes of the request head. */
     public static final int EXCHANGE = 1_200;
 
+    /** Additional memory while a request waits, not counting the bytes and the line index of its copied head. */
+    public static final int HELD_REQUEST = 800;
+
     /** The size of a UDP flow, including its socket and one buffered datagram. */
     public static final int FLOW = 4_200;
 

@@ -11,6 +11,8 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
@@ -21,6 +23,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -47,6 +50,22 @@ class HeldMemoryTest {
     private void awaitNothingHeld() {
         await().untilAsserted(() ->
                 assertThat(proxy.server().memory().used(Area.BUFFERS)).isZero());
+    }
+
+    @Test
+    void aWaitingRequestCountsWithTheIndexOfItsHeaderLines() throws IOException {
+        proxy.start(SpecBuilder.web()
+                .upstream("app")
+                .queue(new QueueSpec(Integer.MAX_VALUE, 10, Duration.ofMinutes(5)))
+                .filters(ConditionTest.when("paths=/admin", new AllowSpec(List.of("192.0.2.0/24"))))
+                .route("*", "/", "app"));
+
+        proxy.client().send("GET / HTTP/1.1\r\nHost: a.test\r\n" + "a:\r\n".repeat(90) + "\r\n");
+
+        // About 2,500 bytes of this are the index, although the lines have only 360 bytes.
+        await().untilAsserted(() ->
+                assertThat(proxy.server().memory().used(Area.HEAP)).isGreaterThan(12_000));
+        proxy.swap(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address()));
     }
 
     @Test
