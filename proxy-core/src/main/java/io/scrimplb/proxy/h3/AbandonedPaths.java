@@ -7,11 +7,14 @@ import io.netty.channel.socket.DatagramPacket;
 import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicConnectionPathStats;
 import io.netty.handler.codec.quic.QuicConnectionStats;
+import io.scrimplb.proxy.h2.H2Limits;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * client has left, it keeps repeating the two oldest packets and never resends the others. When we see such repetitions,
  * we present one of the client's datagrams as coming from the old address, and deliver the reply to the new one. The
  * acknowledgement of that reply reveals the losses.
+ *
+ * <p>A lost window update is not repeated at all, so that an upload simply stops (quiche issue 2452). If a client falls
+ * silent after sending enough data to need an update, we therefore treat each of its old paths once in the same way.
  */
 final class AbandonedPaths {
     private static final long VALIDATED = 3;
@@ -35,13 +41,19 @@ final class AbandonedPaths {
     /** If this interval has passed without a repetition, the connection need not stay open for lost data. */
     private static final long SETTLING_INTERVAL_MILLIS = 4_000;
 
+    /** A client counts as silent if it sends nothing during an interval of at least this length. */
+    private static final long SILENT_INTERVAL_MILLIS = 500;
+
     private final QuicChannel connection;
     private final DatagramOutput output;
     private final Runnable elicitReply;
     private final Runnable finished;
     private final Map<InetSocketAddress, Long> retransmissions = new HashMap<>();
     private final Queue<InetSocketAddress> stuck = new ArrayDeque<>();
+    private final Set<InetSocketAddress> revisited = new HashSet<>();
     private long intervalMillis = FIRST_INTERVAL_MILLIS;
+    private long receivedBytes;
+    private boolean sawRepetition;
     private boolean repaired;
     private Future<?> timer;
     private byte @Nullable [] held;
@@ -65,13 +77,19 @@ final class AbandonedPaths {
             return;
         }
         timer = connection.eventLoop().schedule(this::check, intervalMillis, TimeUnit.MILLISECONDS);
+        boolean mayAwaitWindow = intervalMillis / 2 >= SILENT_INTERVAL_MILLIS
+                && stats.recvBytes() == receivedBytes
+                && receivedBytes >= H2Limits.STREAM_WINDOW_BYTES / 2;
+        receivedBytes = stats.recvBytes();
         intervalMillis *= 2;
         stuck.clear();
         for (int i = 0; i < stats.pathsCount(); i++) {
             QuicConnectionPathStats path = connection.collectPathStats(i).getNow();
             if (path != null && !path.active() && path.validationState() == VALIDATED) {
                 Long before = retransmissions.put(path.peerAddress(), path.retrans());
-                if (before != null && path.retrans() > before) {
+                boolean repeats = before != null && path.retrans() > before;
+                sawRepetition |= repeats;
+                if (repeats || (mayAwaitWindow && !revisited.contains(clientOf(path)))) {
                     stuck.add(clientOf(path));
                 }
             }
@@ -103,7 +121,8 @@ final class AbandonedPaths {
             return true;
         }
         InetSocketAddress old = stuck.remove();
-        repaired = true;
+        revisited.add(old);
+        repaired = sawRepetition;
         // Let the other connections send first, so that none of their packets is redirected.
         ctx.fireChannelReadComplete();
         output.redirect(old, packet.sender(), () -> {

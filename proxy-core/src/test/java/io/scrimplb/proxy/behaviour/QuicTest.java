@@ -521,6 +521,32 @@ final class QuicTest {
         assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
     }
 
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1", "127.0.0.5"})
+    void anUploadContinuesIfAWindowUpdateWasSentToThePreviousAddress(String newHost) throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        AtomicBoolean deaf = new AtomicBoolean();
+        DatagramSocket old = path.sender("127.0.0.1", () -> !deaf.get());
+        path.route(number -> old);
+        QuicPeer.Call upload = client(path.address()).open("POST", HOST, "/digest");
+        byte[] body = BodyBytes.of(4, LARGE);
+        // The first update is sent when half of the window has been read.
+        int beforeUpdate = H2Limits.STREAM_WINDOW_BYTES / 2 - 2_000;
+        int afterUpdate = beforeUpdate + 4_000;
+        upload.send(Arrays.copyOf(body, beforeUpdate));
+        await().until(() -> counters().bytesIn() >= beforeUpdate);
+        deaf.set(true);
+        upload.send(Arrays.copyOfRange(body, beforeUpdate, afterUpdate));
+        await().until(() -> counters().bytesIn() >= afterUpdate);
+
+        DatagramSocket moved = path.sender(newHost, true);
+        path.route(number -> moved);
+        upload.send(Arrays.copyOfRange(body, afterUpdate, LARGE));
+
+        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(body));
+    }
+
     /** The client moves when retransmissions have become so rare that the connection looks finished between them. */
     @ParameterizedTest
     @CsvSource({"900", "2500"})
