@@ -641,7 +641,7 @@ final class ContainerTable {
             known.latest = newest.application();
             known.ownerCreated = newest.entry().container.created();
             known.ownerWasReady = newest.way().isPresent();
-            known.ownerReady = known.ownerWasReady ? now : known.ownerReady;
+            known.ownerReady = known.ownerWasReady && now.isAfter(known.ownerReady) ? now : known.ownerReady;
         });
         if (known.standIn == null) {
             known.standIn = earlierStandIn(known).orElse(null);

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Tracks the current addresses of remote backends for display. The cluster view keeps the address with which a backend started, even after its machine has moved. Thread-safe. */
+/**
+ * Tracks the current addresses of remote backends for display. The cluster view keeps the address with which a backend
+ * started, even after its machine has moved. Thread-safe.
+ */
 final class MovedBackends implements MembershipEvents {
     private final Map<String, InetSocketAddress> addressesById = new ConcurrentHashMap<>();
 

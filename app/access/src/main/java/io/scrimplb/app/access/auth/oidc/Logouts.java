@@ -58,7 +58,10 @@ public final class Logouts implements AutoCloseable {
             return (int) sessions.stream().mapToLong(Ended::account).distinct().count();
         }
 
-        /** Returns how many sessions are listed per user. A bucket's share must never grow, or rejected cookies would become valid again. */
+        /**
+         * Returns how many sessions are listed per user. A bucket's share must never grow, or rejected cookies would
+         * become valid again.
+         */
         private static int share(int users) {
             return users * SESSIONS_PER_USER <= SESSIONS_PER_BUCKET
                     ? SESSIONS_PER_USER
