@@ -206,7 +206,7 @@ public final class CredentialResources {
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
                             .toList();
-                    return ReplicatedReply.evenIfUnsaved(
+                    return ReplicatedReply.of(
                             made.replication(),
                             new Invited(invitation, command, made.result().id(), end, hosts));
                 });

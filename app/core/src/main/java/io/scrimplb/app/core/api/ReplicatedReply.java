@@ -22,14 +22,9 @@ public record ReplicatedReply(String message, boolean provisional, List<String> 
      * @param body a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in place
      */
     public static Reply of(Replication replication, Object body) {
-        return replication.isUnsaved() ? unsaved(replication) : evenIfUnsaved(replication, body);
-    }
-
-    /**
-     * Like {@link #of}, but answers 202 even if no disk has the change. This suits an invitation, which is usable
-     * without being saved, and can simply be repeated after a restart.
-     */
-    static Reply evenIfUnsaved(Replication replication, Object body) {
+        if (replication.isUnsaved()) {
+            return unsaved(replication);
+        }
         ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);
         List<String> savedOn = replication.on().stream().sorted().toList();
         json.setAll(JsonBinding.STANDARD.toTree(new ReplicatedReply(

@@ -23,14 +23,6 @@ class ReplicatedReplyTest {
         assertStatus(new Replication(Set.of(), FULL, false), 200);
     }
 
-    @Test
-    void anInvitationIsHandedOutWithoutADisk() {
-        var reply =
-                ReplicatedReply.evenIfUnsaved(new Replication(Set.of(), FULL), JsonNodeFactory.instance.objectNode());
-
-        assertThat(reply.status()).isEqualTo(202);
-    }
-
     private static void assertStatus(Replication replication, int status) {
         assertThat(ReplicatedReply.of(replication, JsonNodeFactory.instance.objectNode())
                         .status())
