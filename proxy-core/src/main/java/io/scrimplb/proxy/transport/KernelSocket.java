@@ -61,11 +61,15 @@ public final class KernelSocket {
     private static final int MEMINFO_BYTES = 24;
 
     // Offsets into struct tcp_info, and the number of bytes to read.
+    private static final int STATE = 0;
     private static final int BYTES_ACKED = 120;
     private static final int BYTES_RECEIVED = 128;
     private static final int NOTSENT_BYTES = 144;
     private static final int MIN_RTT = 148;
     private static final int INFO_BYTES = 152;
+
+    /** The state of a connection that has ended, for example by a reset. */
+    private static final int TCP_CLOSE = 7;
 
     private static final Logger log = LoggerFactory.getLogger(KernelSocket.class);
 
@@ -156,9 +160,11 @@ public final class KernelSocket {
         return info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED);
     }
 
-    /** Bytes that the kernel has accepted and not sent yet. */
+    /** Bytes that the kernel has accepted and still has to send. */
     static int unsentBytes(Channel channel) {
-        return get(channel, SOL_TCP, TCP_INFO, INFO_BYTES).getInt(NOTSENT_BYTES);
+        ByteBuffer info = get(channel, SOL_TCP, TCP_INFO, INFO_BYTES);
+        // After a reset, Linux discards the unsent data but keeps reporting its size.
+        return info.get(STATE) == TCP_CLOSE ? 0 : info.getInt(NOTSENT_BYTES);
     }
 
     /** The shortest round trip so far, in microseconds. */
