@@ -271,6 +271,7 @@ final class H3ClientStream extends MultiplexedStream {
 
     void sweep(long nowNanos) {
         endIfCancelled();
+        QuicInternals.deliverMissedFin(stream);
         if (exchange != null) {
             exchange.sweep(nowNanos);
         } else if (output.isSent()) {

@@ -1,6 +1,8 @@
 package io.scrimplb.proxy.h3;
 
 import io.netty.channel.ChannelHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.ChannelInputShutdownReadComplete;
 import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import java.lang.invoke.MethodHandle;
@@ -13,10 +15,17 @@ final class QuicInternals {
     private static final String PACKAGE = "io.netty.handler.codec.quic.";
 
     private static final MethodHandle CAPACITY;
+    private static final VarHandle NATIVE_CONNECTION;
+    private static final VarHandle ADDRESS;
+    private static final MethodHandle FINISHED;
+    private static final VarHandle READABLE;
+    private static final VarHandle FIN_RECEIVED;
+    private static final VarHandle INPUT_SHUTDOWN;
     private static final VarHandle FIN_SENT;
     private static final VarHandle INPUT_RESET;
     private static final Class<? extends ChannelHandler> CODEC;
     private static final VarHandle FRAME_TYPE;
+    private static final long FREED = -1;
     private static final long DONE = -1;
 
     static {
@@ -26,6 +35,17 @@ final class QuicInternals {
             MethodHandles.Lookup lookup = MethodHandles.privateLookupIn(stream, MethodHandles.lookup());
             CAPACITY = lookup.findVirtual(connection, "streamCapacity", MethodType.methodType(long.class, long.class))
                     .asType(MethodType.methodType(long.class, QuicChannel.class, long.class));
+            Class<?> quiche = Class.forName(PACKAGE + "Quiche");
+            Class<?> nativeConnection = Class.forName(PACKAGE + "QuicheQuicConnection");
+            NATIVE_CONNECTION = MethodHandles.privateLookupIn(connection, MethodHandles.lookup())
+                    .findVarHandle(connection, "connection", nativeConnection);
+            ADDRESS = MethodHandles.privateLookupIn(nativeConnection, MethodHandles.lookup())
+                    .findVarHandle(nativeConnection, "connection", long.class);
+            MethodType finished = MethodType.methodType(boolean.class, long.class, long.class);
+            FINISHED = lookup.findStatic(quiche, "quiche_conn_stream_finished", finished);
+            READABLE = lookup.findVarHandle(stream, "readable", boolean.class);
+            FIN_RECEIVED = lookup.findVarHandle(stream, "finReceived", boolean.class);
+            INPUT_SHUTDOWN = lookup.findVarHandle(stream, "inputShutdown", boolean.class);
             FIN_SENT = lookup.findVarHandle(stream, "finSent", boolean.class);
             INPUT_RESET = lookup.findVarHandle(stream, "inputReset", boolean.class);
             CODEC = Class.forName("io.netty.handler.codec.http3.Http3FrameCodec")
@@ -53,6 +73,30 @@ final class QuicInternals {
     static boolean isCancelled(QuicStreamChannel stream) {
         try {
             return stream.parent().isActive() && (long) CAPACITY.invokeExact(stream.parent(), stream.streamId()) < DONE;
+        } catch (Throwable e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /**
+     * Ends a stream's input if quiche has received the FIN without reporting it. That happens when the FIN first
+     * arrives with a retransmission of data that has already been read.
+     */
+    static void deliverMissedFin(QuicStreamChannel stream) {
+        // A reset also counts as finished, but it leaves the stream readable until Netty has reported it.
+        if (stream.isActive() && !stream.isInputShutdown() && !(boolean) READABLE.get(stream) && isFinished(stream)) {
+            FIN_RECEIVED.set(stream, true);
+            INPUT_SHUTDOWN.set(stream, true);
+            stream.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+            stream.pipeline().fireUserEventTriggered(ChannelInputShutdownReadComplete.INSTANCE);
+        }
+    }
+
+    private static boolean isFinished(QuicStreamChannel stream) {
+        Object connection = NATIVE_CONNECTION.get(stream.parent());
+        long address = connection == null ? FREED : (long) ADDRESS.get(connection);
+        try {
+            return address != FREED && (boolean) FINISHED.invokeExact(address, stream.streamId());
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }

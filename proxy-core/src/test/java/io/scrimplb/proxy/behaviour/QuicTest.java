@@ -187,6 +187,29 @@ final class QuicTest {
         assertThat(call.text()).isEqualTo("body");
     }
 
+    /** The packet with only the FIN is lost. The client repeats the unacknowledged head, now with the FIN. */
+    @Test
+    void theEndOfARequestIsNoticedIfItComesWithRepeatedData() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        DatagramSocket sender = path.sender("127.0.0.1", true);
+        path.route(number -> sender);
+        QuicPeer client = client(path.address());
+        client.get(HOST, "/").body();
+        awaitActive(0);
+        path.loseAnswers(() -> true);
+        QuicPeer.Call call = client.open("POST", HOST, "/digest");
+        awaitActive(1);
+
+        AtomicInteger sent = new AtomicInteger();
+        path.route(number -> sent.incrementAndGet() == 1 ? null : sender);
+        call.end();
+        await().until(() -> sent.get() > 1);
+        path.loseAnswers(() -> false);
+
+        assertThat(call.status()).isEqualTo(200);
+    }
+
     /** The head of the response to a request by TCP. */
     private String byTcp(String authority) throws IOException {
         InetSocketAddress at = proxy.address(SECURE);
