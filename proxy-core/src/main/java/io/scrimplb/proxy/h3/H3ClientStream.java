@@ -51,6 +51,7 @@ final class H3ClientStream extends MultiplexedStream {
 
     private boolean headCame;
     private boolean likelyBodiless;
+    private boolean lengthDeclared;
 
     private boolean wantsTrailers;
     private boolean responded;
@@ -104,7 +105,8 @@ final class H3ClientStream extends MultiplexedStream {
             refuse(refusal);
         } else {
             grpc = Grpc.isCall(fields);
-            likelyBodiless &= requests.contentLength() == HeaderLines.NO_LENGTH;
+            lengthDeclared = requests.contentLength() != HeaderLines.NO_LENGTH;
+            likelyBodiless &= !lengthDeclared;
             waitingHead = Arrays.copyOf(requests.form().array(), requests.form().length());
             resources.loop().memory().charge(waitingHead.length);
         }
@@ -271,7 +273,9 @@ final class H3ClientStream extends MultiplexedStream {
 
     void sweep(long nowNanos) {
         endIfCancelled();
-        QuicInternals.deliverMissedFin(stream);
+        if (!closed && (lengthDeclared || (likelyBodiless && waitingHead != null))) {
+            QuicInternals.deliverMissedFin(stream);
+        }
         if (exchange != null) {
             exchange.sweep(nowNanos);
         } else if (output.isSent()) {

@@ -81,9 +81,11 @@ final class QuicInternals {
     /**
      * Ends a stream's input if quiche has received the FIN without reporting it. That happens when the FIN first
      * arrives with a retransmission of data that has already been read.
+     *
+     * <p>A reset that follows lost data can look the same. Call this only if a truncated body would be noticed.
      */
     static void deliverMissedFin(QuicStreamChannel stream) {
-        // A reset also counts as finished, but it leaves the stream readable until Netty has reported it.
+        // Netty will report the end or the reset of a stream that is still readable.
         if (stream.isActive() && !stream.isInputShutdown() && !(boolean) READABLE.get(stream) && isFinished(stream)) {
             FIN_RECEIVED.set(stream, true);
             INPUT_SHUTDOWN.set(stream, true);

@@ -198,7 +198,7 @@ final class QuicTest {
         client.get(HOST, "/").body();
         awaitActive(0);
         path.loseAnswers(() -> true);
-        QuicPeer.Call call = client.open("POST", HOST, "/digest");
+        QuicPeer.Call call = client.open("POST", HOST, "/digest", "content-length", "0");
         awaitActive(1);
 
         AtomicInteger sent = new AtomicInteger();
