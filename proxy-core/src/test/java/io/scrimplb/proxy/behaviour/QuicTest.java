@@ -197,9 +197,10 @@ final class QuicTest {
         QuicPeer client = client(path.address());
         client.get(HOST, "/").body();
         awaitActive(0);
-        path.loseAnswers(() -> true);
-        QuicPeer.Call call = client.open("POST", HOST, "/digest", "content-length", "0");
-        awaitActive(1);
+        AtomicInteger lostAnswers = new AtomicInteger();
+        path.loseAnswers(() -> lostAnswers.incrementAndGet() > 0);
+        QuicPeer.Call call = client.open("GET", HOST, "/");
+        await().until(() -> lostAnswers.get() > 1);
 
         AtomicInteger sent = new AtomicInteger();
         path.route(number -> sent.incrementAndGet() == 1 ? null : sender);
