@@ -109,6 +109,17 @@ final class ContainerTableTest {
     }
 
     @Test
+    void settingTheClockBackDoesNotLetAnOldUnprotectedContainerStandIn() {
+        run("vault", DOMAIN, ALLOW);
+        run("open", DOMAIN, "scrimp.name=vault");
+        assertThat(after(Duration.ofHours(-1))).containsExactly("vault/vault");
+
+        table.interrupted("vault");
+
+        assertThat(after(Duration.ZERO)).containsExactly("vault?");
+    }
+
+    @Test
     void runningContainersAndLongStoppedContainersNeedNoTimer() {
         run("admin", DOMAIN, ADMIN, ALLOW);
         assertThat(table.hasDeadlines(now)).isFalse();
