@@ -119,9 +119,14 @@ final class BanStore implements TableStorage<Ban> {
 
     /** Refreshes the cached time and returns it. */
     long tick() {
-        long now = TimeUnit.MILLISECONDS.toSeconds(clock.medianMillis());
+        long now = TimeUnit.MILLISECONDS.toSeconds(clock.nearestMedianMillis());
         nowSeconds = now;
         return now;
+    }
+
+    /** Returns the time from which the duration of a new ban is counted. */
+    long startSeconds() {
+        return TimeUnit.MILLISECONDS.toSeconds(clock.medianMillis());
     }
 
     /** Returns the time by which entries are discarded. A clock that runs ahead must not delete bans for good. */
@@ -192,7 +197,7 @@ final class BanStore implements TableStorage<Ban> {
     Ban decide(Network network, boolean automatic, Optional<Duration> length, Duration remembered) {
         Optional<Ban> known = table.find(network, automatic);
         long stamp = clock.after(known.map(Ban::stampMillis).orElse(0L));
-        long now = tick();
+        long now = startSeconds();
         long until = length.map(time -> time.isZero() ? 0 : now + time.toSeconds() + 1)
                 .orElse(Ban.FOR_EVER);
         Ban ban = new Ban(network, automatic, stamp, until, Math.max(now, until) + remembered.toSeconds());

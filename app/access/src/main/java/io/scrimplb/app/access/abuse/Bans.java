@@ -173,8 +173,8 @@ public final class Bans implements Feature {
                 throw new RefusedException("nothing was banned, because the limit of " + MAX_BANS
                         + " bans would be exceeded; lift some bans, or ban networks instead of single addresses");
             }
-            List<String> warnings = warnings(networks.stream()
-                    .flatMap(one -> warning(one).or(() -> longerBan(one, length, now)).stream()));
+            List<String> warnings =
+                    warnings(networks.stream().flatMap(one -> warning(one).or(() -> longerBan(one, length)).stream()));
             if (networks.size() == 1 && isExempt(networks.get(0).range())) {
                 throw new RefusedException(warnings.get(0));
             }
@@ -190,10 +190,10 @@ public final class Bans implements Feature {
         });
     }
 
-    private Optional<String> longerBan(Network network, Optional<Duration> length, long nowSeconds) {
+    private Optional<String> longerBan(Network network, Optional<Duration> length) {
         return length.flatMap(time -> store.table()
                         .find(network, false)
-                        .filter(ban -> ban.holdsAt(nowSeconds + time.toSeconds() + 1)))
+                        .filter(ban -> ban.holdsAt(store.startSeconds() + time.toSeconds() + 1)))
                 .map(ban -> network + " already has a longer ban, which stays in effect; to shorten the ban, unban the"
                         + " address first");
     }

@@ -480,6 +480,39 @@ class BansTest {
         assertThat(all).noneMatch(one -> one.refuses(CLIENT) || one.refuses("203.0.113.9"));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, -2})
+    void oneWrongClockOfTwoNeitherEndsNorProlongsABanOnTheOtherLoadBalancer(int daysAhead) {
+        Balancer right = start('a');
+        Balancer wrong = start('b');
+        right.ban(CLIENT, HOUR);
+
+        wrong.host.skew = Duration.ofDays(daysAhead).toMillis();
+        pass(Duration.ofMinutes(59));
+        assertThat(right.refuses(CLIENT)).isTrue();
+
+        pass(Duration.ofMinutes(2));
+        assertThat(right.refuses(CLIENT)).isFalse();
+    }
+
+    @Test
+    void aBanIssuedWithASlowClockKeepsItsDurationWhenTheClockIsCorrected() {
+        Balancer right = start('a');
+        Balancer slow = start('b');
+        slow.host.skew = Duration.ofDays(-2).toMillis();
+        pass(Duration.ofMinutes(1));
+
+        slow.ban(CLIENT, Optional.of(Duration.ofMinutes(1)));
+        assertThat(slow.ban(CLIENT, HOUR).warnings()).isEmpty();
+        assertThat(List.of(right, slow)).allMatch(balancer -> balancer.refuses(CLIENT));
+
+        slow.host.skew = 0;
+        pass(Duration.ofMinutes(59));
+        assertThat(List.of(right, slow)).allMatch(balancer -> balancer.refuses(CLIENT));
+        pass(Duration.ofMinutes(2));
+        assertThat(List.of(right, slow)).noneMatch(balancer -> balancer.refuses(CLIENT));
+    }
+
     @Test
     void oneWrongClockOfTwoDeletesNoBan() {
         List<Balancer> all = List.of(start('a'), start('b'));

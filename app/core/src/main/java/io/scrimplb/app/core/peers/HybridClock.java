@@ -55,12 +55,24 @@ public final class HybridClock {
     }
 
     /**
-     * Returns the time by which shared deadlines are set and checked, in epoch milliseconds. This is the median of all
-     * known clocks, so a minority of wrong clocks has no effect. Of two middle values, the later one is used.
+     * Returns the time from which new shared deadlines are counted, in epoch milliseconds. This is the median of all
+     * known clocks, so a minority of wrong clocks has no effect. Of two middle values, the later one is used, so that a
+     * slow clock cannot set a deadline that has already passed.
      */
     public long medianMillis() {
         List<Long> times = sortedMillis();
         return times.get(times.size() / 2);
+    }
+
+    /**
+     * Returns the time against which shared deadlines are checked, in epoch milliseconds. This is also the median, but
+     * of two middle values, the one nearer to the local clock is used. Only a majority can thus overrule the local clock.
+     */
+    public long nearestMedianMillis() {
+        List<Long> times = sortedMillis();
+        long earlier = times.get((times.size() - 1) / 2);
+        long later = times.get(times.size() / 2);
+        return Math.max(earlier, Math.min(wall.millis(), later));
     }
 
     /** Returns the time of the clock that is furthest behind. Use it to decide when expired state may be deleted. */
