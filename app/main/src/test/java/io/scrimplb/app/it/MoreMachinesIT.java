@@ -2,8 +2,11 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -111,6 +114,35 @@ class MoreMachinesIT {
 
         machine("second").startBalancer("--join", invitation(command.replace(" --acme me@example.com", "")));
         first.awaitLine("status", ".*certificates are not sent to second, .*");
+    }
+
+    @Test
+    void invitingALoadBalancerNamesTheHttpsSettingsAndFilesThatItNeeds() throws Exception {
+        Path chain = directory.resolve("shop.pem");
+        Path key = directory.resolve("shop.key");
+        TestCertificateAuthority.root("test")
+                .issueFor(Duration.ofDays(90), HOST)
+                .write(chain, key);
+        Machine first = machine("first");
+        ObjectNode settings = first.config().putObject("load-balancer-config").put("https-redirect-port", port);
+        settings.putArray("certificates")
+                .addObject()
+                .put("chain", chain.toString())
+                .put("key", key.toString());
+        settings.putObject("acme").put("directory", "https://ca.internal/private-path");
+        first.startBalancer("--acme", "me@example.com");
+
+        Scrimp forBalancer = first.start("invite", "--role", "lb");
+        assertThat(forBalancer.awaitExit()).isZero();
+        assertThat(forBalancer.stdout()).singleElement().asString().matches("scrimp lb --join \\S+");
+        assertThat(forBalancer.report())
+                .contains("ca.internal", "'load-balancer-config.acme'", "'load-balancer-config.certificates'")
+                .contains(chain + ", " + key)
+                .doesNotContain("private-path");
+
+        Scrimp forBackend = first.start("invite");
+        assertThat(forBackend.awaitExit()).isZero();
+        assertThat(forBackend.report()).doesNotContain("Warning");
     }
 
     @Test

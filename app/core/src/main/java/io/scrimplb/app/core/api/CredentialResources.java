@@ -65,8 +65,10 @@ public final class CredentialResources {
      *
      * @param command the command to run on the invited machine
      * @param hosts the addresses at which that machine looks for the load balancers
+     * @param warnings what must be copied to that machine before the command is run
      */
-    public record Invited(String invitation, String command, String id, Instant expires, List<String> hosts) {}
+    public record Invited(
+            String invitation, String command, String id, Instant expires, List<String> hosts, List<String> warnings) {}
 
     /**
      * The response to a revocation.
@@ -199,16 +201,18 @@ public final class CredentialResources {
                     String invitation = made.result().reveal();
                     String command = (ScrimpSchema.IS_PACKAGED ? "sudo scrimp " : "scrimp ")
                             + IssuedCredential.label(role) + " --join " + invitation;
+                    List<String> warnings = List.of();
                     if (role == Role.LOAD_BALANCER) {
-                        command += acmeFlag(
-                                loaded.get().config().loadBalancer().tls().ordering());
+                        TlsConfig tls = loaded.get().config().loadBalancer().tls();
+                        command += acmeFlag(tls.ordering());
+                        warnings = httpsWarnings(tls);
                     }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
                             .toList();
                     return ReplicatedReply.of(
                             made.replication(),
-                            new Invited(invitation, command, made.result().id(), end, hosts));
+                            new Invited(invitation, command, made.result().id(), end, hosts, warnings));
                 });
     }
 
@@ -223,6 +227,29 @@ public final class CredentialResources {
         String email = ordering.email().get();
         boolean safeInShell = email.matches("[\\w@.+-]+");
         return " --acme " + (safeInShell ? email : "'" + email.replace("'", "'\\''") + "'");
+    }
+
+    /** Describes the HTTPS settings that the command cannot carry, because they may involve secrets and files. */
+    private static List<String> httpsWarnings(TlsConfig tls) {
+        List<String> warnings = new ArrayList<>();
+        tls.ordering()
+                .authorityHost()
+                .ifPresent(
+                        host -> warnings.add("The new load balancer cannot serve HTTPS with certificates from " + host
+                                + " unless you first copy the setting 'load-balancer-config.acme' to it, along with any"
+                                + " files and secrets that the setting refers to."
+                                + " If you start this load balancer with --acme, add that flag as well."));
+        if (!tls.certificates().isEmpty()) {
+            List<String> files = tls.certificates().stream()
+                    .flatMap(certificate -> Stream.of(certificate.chain(), certificate.key()))
+                    .map(file -> file.toAbsolutePath().toString())
+                    .distinct()
+                    .toList();
+            warnings.add("The new load balancer cannot serve HTTPS with your own certificates unless you first copy"
+                    + " the setting 'load-balancer-config.certificates' and these files to it: "
+                    + String.join(", ", files));
+        }
+        return warnings;
     }
 
     /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */

@@ -84,6 +84,7 @@ record InviteCommand(CommandContext context) {
         if (stored.provisional()) {
             context.err().println("Warning: " + stored.message());
         }
+        invited.warnings().forEach(warning -> context.err().println("Warning: " + warning));
         context.hint(
                 "\nRun this on the other machine within " + request.path("ttl").asText("1h")
                         + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
@@ -91,8 +92,7 @@ record InviteCommand(CommandContext context) {
                         + "; if it cannot, specify another address with --host.");
         if (role == Role.LOAD_BALANCER) {
             context.hint("The other machines must also be able to reach its cluster port (9999 by default).\n"
-                    + "Configuration files are not shared, so first copy any settings of your own, such as filters,"
-                    + " certificate files or another CA.");
+                    + "Configuration files are not shared, so first copy any settings of your own, such as filters.");
         }
     }
 }

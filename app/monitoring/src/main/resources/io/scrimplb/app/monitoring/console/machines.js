@@ -41,15 +41,16 @@ export function whyNoInvitation({ session, site }) {
 }
 
 /** The command with which a machine joins, with what it needs. */
-export const Invitation = ({ command, expires, hosts, role }) => html`
+export const Invitation = ({ command, expires, hosts, role, warnings = [] }) => html`
   <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar, write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
+  ${warnings.map(warning => html`<p><strong>Warning:</strong> ${warning}</p>`)}
   <p><strong>2. Paste this command.</strong></p>
   <${Copyable} id="command" label="the command" text=${command} />
   <p class="dim">
     It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}.
   </p>
   <p class="dim">${role === 'lb'
-    ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters, certificate files or another CA.'
+    ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters.'
     : 'It needs no open port itself.'}</p>`;
 
 /** Something that the page waits for. */

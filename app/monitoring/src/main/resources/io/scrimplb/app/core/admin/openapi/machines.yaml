@@ -139,8 +139,9 @@ components:
               invitation: {type: string, description: A new invitation}
               command: {type: string, description: What to run on the other machine}
               expires: {type: string, format: date-time, description: When the invitation expires}
-              id: {type: string, description: When the invitation expires}
+              id: {type: string, description: The id of the invitation}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}
+              warnings: {type: array, items: {type: string}, description: What to copy to an invited load balancer before it joins}
               revoked: {type: string, description: "The names of the revoked machines, invitations and tokens"}
               rotated: {type: boolean, description: Whether a revocation has changed the secret}
   schemas:
