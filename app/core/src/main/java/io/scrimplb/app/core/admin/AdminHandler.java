@@ -179,10 +179,13 @@ final class AdminHandler {
     }
 
     private Reply withSocketIfRefused(Reply reply) {
+        if (reply.status() != 401 && reply.status() != 403) {
+            return reply;
+        }
         Optional<Path> path = socket.get();
-        return path.isPresent() && (reply.status() == 401 || reply.status() == 403)
+        return path.isPresent()
                 ? reply.with(AdminSocket.HEADER, URLEncoder.encode(path.get().toString(), StandardCharsets.UTF_8))
-                : reply;
+                : reply.with(AdminSocket.MISSING_HEADER, "true");
     }
 
     /**
@@ -205,7 +208,14 @@ final class AdminHandler {
     }
 
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
-        Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
+        Caller caller;
+        try {
+            caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
+        } catch (RequestRefusedException refusal) {
+            throw socket.get().isEmpty() && client.isLoopbackAddress() && !forwarded
+                    ? new RequestRefusedException(withSocketIfRefused(refusal.reply()))
+                    : refusal;
+        }
         if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
             throw new RequestRefusedException(
                     403,

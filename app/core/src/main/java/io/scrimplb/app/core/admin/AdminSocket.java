@@ -30,6 +30,9 @@ public final class AdminSocket implements AutoCloseable {
      */
     public static final String HEADER = "Scrimp-Socket";
 
+    /** This response header tells a rejected local client that the process has no Unix socket on which to retry. */
+    public static final String MISSING_HEADER = "Scrimp-Socket-Missing";
+
     /** Maximum number of processes with the same role that can share a state directory. */
     private static final int MAX_PROCESSES = 101;
 

@@ -55,14 +55,16 @@ public final class AdminClient {
     private static final Pattern LENGTH = Pattern.compile("(?im)^content-length: *([0-9]{1,9}) *$");
 
     private static final Pattern SOCKET = Pattern.compile("(?im)^" + AdminSocket.HEADER + ": *(\\S+) *$");
+    private static final Pattern SOCKET_MISSING = Pattern.compile("(?im)^" + AdminSocket.MISSING_HEADER + ":");
 
     /**
      * A response from the admin API. Applications and backends control some of its strings, so all strings are
      * sanitized for terminal output.
      *
      * @param body the body without leading and trailing white space
+     * @param lacksSocket whether the process denied access and has no Unix socket on which to retry
      */
-    public record Reply(int status, String body) {
+    public record Reply(int status, String body, boolean lacksSocket) {
 
         private static final JsonTrees JSON = new JsonTrees().withTextFilter(QuotedText::printable);
 
@@ -172,6 +174,12 @@ public final class AdminClient {
             // A 409 explains what is wrong with the requested change. Show it as is, without the "ADDRESS refused the
             // request" prefix that other errors get.
             return reply.text();
+        }
+        if (reply.lacksSocket() && kind == Kind.GUESSED) {
+            return address + " denied access. The process has no socket for commands, because it cannot use its state"
+                    + " directory; its log gives the reason. Make that directory writable for the process's user, or"
+                    + " set STATE_DIRECTORY, and restart the process. If you have set an admin-token, you can specify"
+                    + " --admin-address instead";
         }
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
         return address
@@ -327,6 +335,7 @@ public final class AdminClient {
         }
         return new Reply(
                 Integer.parseInt(status.group(1)),
-                new String(response, start, response.length - start, StandardCharsets.UTF_8).strip());
+                new String(response, start, response.length - start, StandardCharsets.UTF_8).strip(),
+ SOCKET_MISSING.matcher(text).region(0, end).find());
     }
 }

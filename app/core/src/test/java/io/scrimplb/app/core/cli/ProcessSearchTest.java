@@ -247,4 +247,22 @@ class ProcessSearchTest {
                     .isFalse();
         }
     }
+
+    @Test
+    void aProcessWithAnUnusableStateDirectoryDoesNotAdviseSudo() throws Exception {
+        LoadedConfig open = file("open", "{\"admin-address\": \"127.0.0.1:0\"}");
+        LoadedConfig guarded = file("guarded", "{\"admin-address\": \"127.0.0.1:0\", \"admin-token\": \"secret\"}");
+        assertThat(refusal(guarded)).contains("with sudo");
+
+        state = Files.createFile(state.resolve("not-a-directory"));
+
+        assertThat(List.of(refusal(open), refusal(guarded)))
+                .allSatisfy(text -> assertThat(text).contains("cannot use its state directory").doesNotContain("sudo"));
+    }
+
+    private String refusal(LoadedConfig config) throws Exception {
+        int port = start("lb", Role.LOAD_BALANCER, config).address().orElseThrow().getPort();
+        AdminClient client = AdminClient.guessed(new HostPort("127.0.0.1", port), new TrustedUsers(List.of()));
+        return client.refusal(who(client));
+    }
 }
