@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
+import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import java.time.Duration;
@@ -106,8 +107,7 @@ final class DeployProgress {
     /** Warns about a drain that was requested on a load balancer. A local drain is reported when the deploy starts. */
     void warnOfOperatorDrain(ApplicationHost host, FleetUsage usage) {
         if (usage.isDrained() && host.drainReminder(application).isEmpty()) {
-            warn(application + " is drained or disabled on this machine, and receives no requests here until the"
-                    + " operator runs 'scrimp drain --backend NAME --undo' on a load balancer");
+            warn(MemberStatus.operatorDrainReminder(application, "NAME"));
         }
     }
 

@@ -84,4 +84,11 @@ public record MemberStatus(
                         && (AddressText.host(other.address).equals(AddressText.host(address))
                                 || AddressText.host(other.address).equals("127.0.0.1")));
     }
+
+    /** Returns the reminder for a user who changes an application on a backend that the operator has drained. */
+    public static String operatorDrainReminder(String application, String backend) {
+        return application
+                + " is drained or disabled on this machine, and receives no requests here until the operator runs"
+                + " 'scrimp drain --backend " + backend + " --undo' on a load balancer";
+    }
 }

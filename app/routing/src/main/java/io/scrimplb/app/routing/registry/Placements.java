@@ -122,9 +122,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
         }
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
         if (member.isBackend() && isDrainedByOperator(name, present)) {
-            notes.add(name
-                    + " is drained or disabled on this machine, and receives no requests here until the operator runs"
-                    + " 'scrimp drain --backend " + member.name() + " --undo' on a load balancer");
+            notes.add(MemberStatus.operatorDrainReminder(name, member.name()));
         }
         return served(number, name, first(routes), isOpen, notes);
     }
