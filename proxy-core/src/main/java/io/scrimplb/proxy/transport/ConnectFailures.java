@@ -1,5 +1,10 @@
 package io.scrimplb.proxy.transport;
 
+import java.util.Optional;
+import java.net.SocketException;
+import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import java.net.DatagramSocket;
 import io.netty.channel.ConnectTimeoutException;
 import java.net.BindException;
 import java.net.ConnectException;
@@ -17,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectFailures {
     /** Precedes the error number in the messages of the native transport, whose exceptions may lack a field for it. */
     private static final String BEFORE_ERRNO = "failed with error(-";
+
+    private static final int FIRST_UNPRIVILEGED_PORT = 1024;
 
     private static final int EAGAIN = 11;
     private static final int EACCES = 13;
@@ -84,7 +91,34 @@ public final class ConnectFailures {
     }
 
     /** Returns whether binding failed because this user may not open the port. */
-    public static boolean isDenied(Throwable cause) {
+    public static boolean isDenied(Throwable cause, InetSocketAddress address) {
+        return isDenied(cause)
+                || (cause instanceof BindException
+                        && address.getPort() > 0
+                        && address.getPort() < FIRST_UNPRIVILEGED_PORT
+                        && portInUseMessage(address.getAddress())
+                                .filter(inUse -> !message(cause).contains(inUse))
+                                .isPresent());
+    }
+
+    /**
+     * Binds a free port twice to learn how this process's language describes a port in use. The JDK throws the same
+     * exception for a taken port, a forbidden port and a foreign address. Returns empty if the address is unusable.
+     */
+    private static Optional<String> portInUseMessage(InetAddress address) {
+        try (DatagramSocket first = new DatagramSocket(0, address)) {
+            try {
+                new DatagramSocket(first.getLocalPort(), address).close();
+                return Optional.empty();
+            } catch (BindException inUse) {
+                return Optional.of(message(inUse));
+            }
+        } catch (SocketException unusable) {
+            return Optional.empty();
+        }
+    }
+
+    static boolean isDenied(Throwable cause) {
         return is(cause, EACCES, "permission denied");
     }
 

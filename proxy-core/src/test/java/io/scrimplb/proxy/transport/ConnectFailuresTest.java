@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.net.ServerSocket;
+import java.net.InetSocketAddress;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import io.scrimplb.proxy.transport.Prober.Result;
@@ -40,6 +42,19 @@ class ConnectFailuresTest {
         assertThat(ConnectFailures.isPortInUse(new BindException("Fehler"))).isTrue();
         assertThat(ConnectFailures.noLocalPort(new IOException(new BindException("Fehler"))))
                 .isTrue();
+    }
+
+    @Test
+    void aForbiddenPortIsDistinguishedFromATakenOne() throws IOException {
+        InetSocketAddress http = new InetSocketAddress(80);
+        BindException denied = new BindException("Keine Berechtigung");
+        assertThat(ConnectFailures.isDenied(denied, http)).isTrue();
+        assertThat(ConnectFailures.isDenied(denied, new InetSocketAddress(8080))).isFalse();
+
+        try (ServerSocket taken = new ServerSocket(0)) {
+            Throwable inUse = catchThrowable(() -> new ServerSocket(taken.getLocalPort()).close());
+            assertThat(ConnectFailures.isDenied(inUse, http)).isFalse();
+        }
     }
 
     private static Throwable connectError(int errno) {

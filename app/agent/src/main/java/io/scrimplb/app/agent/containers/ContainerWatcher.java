@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import java.net.UnixDomainSocketAddress;
+import java.net.BindException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
@@ -29,7 +31,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -123,6 +124,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private List<?> published = List.of();
     private String place = "";
+    private boolean usesUnixSocket;
     private volatile Optional<Problem> outage = Optional.empty();
     private boolean listed;
 
@@ -222,6 +224,7 @@ public final class ContainerWatcher implements AutoCloseable {
             place = socket instanceof InetSocketAddress host
                     ? host.getHostString() + ":" + host.getPort()
                     : socket.toString();
+            usesUnixSocket = socket instanceof UnixDomainSocketAddress;
             engine.use(socket);
         } catch (IOException e) {
             lost(AgentProblem.ENGINE_NOT_FOUND.of(String.valueOf(e.getMessage())));
@@ -244,9 +247,14 @@ public final class ContainerWatcher implements AutoCloseable {
     private Problem outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
         String socket = QuotedText.printable(place);
-        return reason.toLowerCase(Locale.ROOT).contains("permission denied")
+        return usesUnixSocket && isDenied(failure)
                 ? AgentProblem.ENGINE_ACCESS_DENIED.of(socket, reason, System.getProperty("user.name"))
                 : AgentProblem.ENGINE_UNREACHABLE.of(socket, reason);
+    }
+
+    /** The JDK reports a denied connection as a {@link BindException}, whose message may be translated. */
+    static boolean isDenied(@Nullable Throwable failure) {
+        return failure != null && (failure instanceof BindException || isDenied(failure.getCause()));
     }
 
     private static String reason(Throwable failure) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
+import java.net.BindException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -317,5 +318,11 @@ final class ContainerWatcherTest {
         }
 
         assertThat(answer.get()).isEqualTo(EngineClient.Answer.REFUSED);
+    }
+
+    @Test
+    void deniedAccessIsRecognizedInAnyLanguage() {
+        assertThat(ContainerWatcher.isDenied(new IOException(new BindException("Keine Berechtigung")))).isTrue();
+        assertThat(ContainerWatcher.isDenied(new IOException("Verbindungsaufbau abgelehnt"))).isFalse();
     }
 }

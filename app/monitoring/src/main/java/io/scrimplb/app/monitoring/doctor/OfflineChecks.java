@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
@@ -135,7 +136,7 @@ public final class OfflineChecks {
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
             return Optional.of(
-                    message.contains("denied") || message.contains("permitted")
+                    ConnectFailures.isDenied(e, new InetSocketAddress(port.number())) || message.contains("permitted")
                             ? DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number())
                             : DoctorFinding.PORT_OCCUPIED.of(
                                     port,

@@ -3,6 +3,10 @@ package io.scrimplb.app.routing.local.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.Test;
+import java.util.Map;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.transport.SocketApi;
@@ -97,6 +101,39 @@ final class UnixSocketsTest {
     private static boolean wasReached(ServerSocketChannel server) throws IOException {
         try (SocketChannel accepted = server.accept()) {
             return accepted != null;
+        }
+    }
+
+    /** The messages are German only if the translations of the C library are installed. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aFullBacklogIsRecognizedInAnyLanguage() throws Exception {
+        Path socket = directory.resolve("s");
+        try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            server.bind(UnixDomainSocketAddress.of(socket), 1);
+            ProcessBuilder client = new ProcessBuilder(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    BacklogFiller.class.getName(),
+                    socket.toString());
+            client.environment().putAll(Map.of("LANGUAGE", "de", "LC_ALL", "C.UTF-8"));
+
+            assertThat(client.redirectErrorStream(true).start().inputReader().lines()).contains("busy: true");
+        }
+    }
+
+    static final class BacklogFiller {
+        private BacklogFiller() {}
+
+        public static void main(String[] arguments) {
+            try {
+                for (int i = 0; i < ATTEMPTS; i++) {
+                    UnixSockets.connect(Path.of(arguments[0]), AllowedDirs.ANY, SocketApi.NIO).unsafe().closeForcibly();
+                }
+            } catch (IOException e) {
+                System.out.println("busy: " + UnixSockets.isBusy(e));
+            }
         }
     }
 }
