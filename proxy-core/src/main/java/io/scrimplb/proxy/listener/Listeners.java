@@ -123,7 +123,10 @@ public final class Listeners {
                     : openTcp(spec, handle);
         } catch (IOException e) {
             return bindFailure(
-                    spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), spec.address(), e);
+                    spec.name(),
+                    (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()),
+                    spec.address(),
+                    e);
         }
         Bound opened = new Bound(spec, handle, sockets);
         if (handle.forParents()) {

@@ -1,16 +1,16 @@
 package io.scrimplb.proxy.transport;
 
-import java.util.Optional;
-import java.net.SocketException;
-import java.net.InetSocketAddress;
-import java.net.InetAddress;
-import java.net.DatagramSocket;
 import io.netty.channel.ConnectTimeoutException;
 import java.net.BindException;
 import java.net.ConnectException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.PortUnreachableException;
+import java.net.SocketException;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**

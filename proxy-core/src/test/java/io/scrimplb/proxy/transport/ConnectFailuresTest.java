@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.net.ServerSocket;
-import java.net.InetSocketAddress;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import io.scrimplb.proxy.transport.Prober.Result;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import org.junit.jupiter.api.Test;
 
 /** Tests that errors are recognized if the C library has translated their messages. */
@@ -49,7 +49,8 @@ class ConnectFailuresTest {
         InetSocketAddress http = new InetSocketAddress(80);
         BindException denied = new BindException("Keine Berechtigung");
         assertThat(ConnectFailures.isDenied(denied, http)).isTrue();
-        assertThat(ConnectFailures.isDenied(denied, new InetSocketAddress(8080))).isFalse();
+        assertThat(ConnectFailures.isDenied(denied, new InetSocketAddress(8080)))
+                .isFalse();
 
         try (ServerSocket taken = new ServerSocket(0)) {
             Throwable inUse = catchThrowable(() -> new ServerSocket(taken.getLocalPort()).close());

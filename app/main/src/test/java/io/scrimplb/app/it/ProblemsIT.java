@@ -437,12 +437,7 @@ class ProblemsIT {
                         .put("application-port", alive));
         Scrimp second = web2.start();
         fault("a machine is gone", "web2 is gone", "Check", second::kill, web2::start);
-        fault(
-                "its application is gone with it",
-                "far is down",
-                "The backend on web2 is not connected",
-                () -> {},
-                () -> {});
+        fault("its application is gone with it", "far is down", "Scrimp on web2 is not connected", () -> {}, () -> {});
 
         Scrimp third = invited("web3", config -> {}).start();
         fault(

@@ -1,7 +1,5 @@
 package io.scrimplb.app.agent.containers;
 
-import java.net.UnixDomainSocketAddress;
-import java.net.BindException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
@@ -20,8 +18,10 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

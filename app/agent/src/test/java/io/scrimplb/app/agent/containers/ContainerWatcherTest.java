@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
-import java.net.BindException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -14,6 +13,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -322,7 +322,9 @@ final class ContainerWatcherTest {
 
     @Test
     void deniedAccessIsRecognizedInAnyLanguage() {
-        assertThat(ContainerWatcher.isDenied(new IOException(new BindException("Keine Berechtigung")))).isTrue();
-        assertThat(ContainerWatcher.isDenied(new IOException("Verbindungsaufbau abgelehnt"))).isFalse();
+        assertThat(ContainerWatcher.isDenied(new IOException(new BindException("Keine Berechtigung"))))
+                .isTrue();
+        assertThat(ContainerWatcher.isDenied(new IOException("Verbindungsaufbau abgelehnt")))
+                .isFalse();
     }
 }

@@ -336,6 +336,6 @@ public final class AdminClient {
         return new Reply(
                 Integer.parseInt(status.group(1)),
                 new String(response, start, response.length - start, StandardCharsets.UTF_8).strip(),
- SOCKET_MISSING.matcher(text).region(0, end).find());
+                SOCKET_MISSING.matcher(text).region(0, end).find());
     }
 }

@@ -257,11 +257,14 @@ class ProcessSearchTest {
         state = Files.createFile(state.resolve("not-a-directory"));
 
         assertThat(List.of(refusal(open), refusal(guarded)))
-                .allSatisfy(text -> assertThat(text).contains("cannot use its state directory").doesNotContain("sudo"));
+                .allSatisfy(text -> assertThat(text)
+                        .contains("cannot use its state directory")
+                        .doesNotContain("sudo"));
     }
 
     private String refusal(LoadedConfig config) throws Exception {
-        int port = start("lb", Role.LOAD_BALANCER, config).address().orElseThrow().getPort();
+        int port =
+                start("lb", Role.LOAD_BALANCER, config).address().orElseThrow().getPort();
         AdminClient client = AdminClient.guessed(new HostPort("127.0.0.1", port), new TrustedUsers(List.of()));
         return client.refusal(who(client));
     }

@@ -14,6 +14,7 @@ class AdminReplyTest {
 
         assertThat(reply.json().path("name").asText()).isEqualTo("?]0;x? ?2J ?backwards");
         assertThat(reply.json().path("rate").asDouble()).isEqualTo(1.5);
-        assertThat(new AdminClient.Reply(422, "first\u001b[1m\nsecond", false).text()).isEqualTo("first?[1m\nsecond");
+        assertThat(new AdminClient.Reply(422, "first\u001b[1m\nsecond", false).text())
+                .isEqualTo("first?[1m\nsecond");
     }
 }

@@ -97,8 +97,7 @@ public record StatusCommand(CommandContext context) {
             boolean silent = fleet.unanswered().contains(member.handle());
             members.row(
                     fleet.displayName(member),
-                    StatusSummary.name(member.role())
-                            + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
+                    StatusSummary.role(member) + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
                     AddressText.of(member.address()),
                     silent ? "does not answer" : member.condition().label());
         }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
@@ -14,6 +13,7 @@ import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;

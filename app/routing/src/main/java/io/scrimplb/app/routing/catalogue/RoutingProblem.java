@@ -29,13 +29,13 @@ public enum RoutingProblem implements ProblemCode {
     MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
-            "The backend on {host} is not connected.",
+            "Scrimp on {host} is not connected.",
             "Check that the machine is running, and start Scrimp on it. If the machine is gone for good, this problem"
                     + " clears after a day.")),
     INVITED_MACHINE_AWAY(error(
             Subject.APPLICATION,
             "The machine of {name} is away",
-            "The backend on {host} is not connected.",
+            "Scrimp on {host} is not connected.",
             "Check that the machine is running, and start Scrimp on it. If the machine is gone for good, run 'scrimp"
                     + " revoke {member}'.")),
     MACHINE_REVOKED(error(
@@ -87,7 +87,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be reached",
             "{endpoint} cannot be reached, because requests to it go through a tunnel to the"
-                    + " Scrimp backend on its machine, and that backend is gone.",
+                    + " Scrimp process on its machine, and that process is gone.",
             "Start Scrimp on that machine.")),
     ENDPOINT_HANDSHAKE_FAILED(error(
             Subject.APPLICATION,

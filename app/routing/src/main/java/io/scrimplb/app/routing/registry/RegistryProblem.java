@@ -231,7 +231,7 @@ public enum RegistryProblem implements ProblemCode {
     PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
     PROTECTED_UNTIL_REMOVED(leftOut(
             "",
-            "If the backends that set the access restrictions are gone for good, lift the"
+            "If the machines that set the access restrictions are gone for good, lift the"
                     + " restrictions with 'scrimp remove {name}'.")),
     PROTECTION_DIFFERS(leftOut(
             "{source} is left out, because its filters differ from those that protect the"
@@ -370,18 +370,18 @@ public enum RegistryProblem implements ProblemCode {
             "Change one of the two ports.")),
     ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
 
-    // Problems with backends and listeners.
+    // Problems with members and listeners. A saved member has no role, so a missing one may be a load balancer.
     BACKEND_MISSING(warning(
                     "backend",
-                    "The backend on {name} is gone",
-                    "The Scrimp backend process left the cluster unexpectedly. The applications on its"
+                    "Scrimp on {name} is gone",
+                    "The Scrimp process left the cluster unexpectedly. The applications on its"
                             + " machine keep receiving requests as long as they respond.",
-                    "Start its backend process again.")
+                    "Start Scrimp on that machine again.")
             .withCondition(Problem.AWAY)),
     BACKEND_UNREACHABLE(warning(
                     "backend",
-                    "The backend on {name} is gone",
-                    "The backend left the cluster unexpectedly, and its applications cannot be reached.",
+                    "Scrimp on {name} is gone",
+                    "The Scrimp process left the cluster unexpectedly, and its applications cannot be reached.",
                     "Check that the machine is running, and start Scrimp there.")
             .withCondition(Problem.AWAY)),
     CERTIFICATE_NOT_READY(error(

@@ -88,7 +88,7 @@ class RegistryProtectionTest {
         assertThat(cluster.problems())
                 .satisfiesExactly(
                         cause -> assertThat(cause)
-                                .startsWith("backend other: The backend left the cluster unexpectedly"),
+                                .startsWith("backend other: The Scrimp process left the cluster unexpectedly"),
                         closed -> assertThat(closed)
                                 .startsWith("application admin:")
                                 .contains("scrimp remove admin"));

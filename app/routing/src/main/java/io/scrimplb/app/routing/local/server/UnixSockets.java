@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.local.server;
 
-import java.nio.channels.ServerSocketChannel;
-import java.net.SocketException;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
@@ -17,8 +15,10 @@ import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessMode;

@@ -3,10 +3,6 @@ package io.scrimplb.app.routing.local.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.Test;
-import java.util.Map;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.transport.SocketApi;
@@ -19,8 +15,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -119,7 +119,8 @@ final class UnixSocketsTest {
                     socket.toString());
             client.environment().putAll(Map.of("LANGUAGE", "de", "LC_ALL", "C.UTF-8"));
 
-            assertThat(client.redirectErrorStream(true).start().inputReader().lines()).contains("busy: true");
+            assertThat(client.redirectErrorStream(true).start().inputReader().lines())
+                    .contains("busy: true");
         }
     }
 
@@ -129,7 +130,9 @@ final class UnixSocketsTest {
         public static void main(String[] arguments) {
             try {
                 for (int i = 0; i < ATTEMPTS; i++) {
-                    UnixSockets.connect(Path.of(arguments[0]), AllowedDirs.ANY, SocketApi.NIO).unsafe().closeForcibly();
+                    UnixSockets.connect(Path.of(arguments[0]), AllowedDirs.ANY, SocketApi.NIO)
+                            .unsafe()
+                            .closeForcibly();
                 }
             } catch (IOException e) {
                 System.out.println("busy: " + UnixSockets.isBusy(e));
