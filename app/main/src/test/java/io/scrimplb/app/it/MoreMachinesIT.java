@@ -137,7 +137,7 @@ class MoreMachinesIT {
         assertThat(forBalancer.stdout()).singleElement().asString().matches("scrimp lb --join \\S+");
         assertThat(forBalancer.report())
                 .contains("ca.internal", "'load-balancer-config.acme'", "'load-balancer-config.certificates'")
-                .contains(chain + ", " + key)
+                .contains("'tls-chain-location'", "'tls-key-location'", chain + ", " + key)
                 .doesNotContain("private-path");
 
         Scrimp forBackend = first.start("invite");

@@ -246,7 +246,8 @@ public final class CredentialResources {
                     .distinct()
                     .toList();
             warnings.add("The new load balancer cannot serve HTTPS with your own certificates unless you first copy"
-                    + " the setting 'load-balancer-config.certificates' and these files to it: "
+                    + " the setting 'load-balancer-config.certificates' (or 'tls-chain-location' and"
+                    + " 'tls-key-location') and these files to it: "
                     + String.join(", ", files));
         }
         return warnings;
