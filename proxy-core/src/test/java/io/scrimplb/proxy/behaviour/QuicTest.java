@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http3.Http3ErrorCode;
@@ -65,6 +66,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What only HTTP/3 has: addresses that move or are forged, lost packets, cancelled streams. */
 final class QuicTest {
@@ -187,28 +189,72 @@ final class QuicTest {
         assertThat(call.text()).isEqualTo("body");
     }
 
-    /** The packet with only the FIN is lost. The client repeats the unacknowledged head, now with the FIN. */
-    @Test
-    void theEndOfARequestIsNoticedIfItComesWithRepeatedData() throws Exception {
+    /** The packet with only the FIN is lost. The client repeats the unacknowledged data, now with the FIN. */
+    @ParameterizedTest
+    @CsvSource({"GET, 0, false", "POST, 100, true", "POST, 100, false", "POST, 0, false"})
+    void theEndOfARequestIsNoticedIfItComesWithRepeatedData(String method, int size, boolean declaresLength)
+            throws Exception {
         proxy.start(spec());
         DatagramPath path = path();
         DatagramSocket sender = path.sender("127.0.0.1", true);
         path.route(number -> sender);
         QuicPeer client = client(path.address());
+        // The earlier reset of another stream must make no difference.
+        QuicPeer.Call cancelled = client.open("POST", HOST, "/digest");
+        awaitActive(1);
+        cancelled.stream()
+                .shutdownOutput(Http3ErrorCode.H3_REQUEST_CANCELLED.code())
+                .sync();
         client.get(HOST, "/").body();
         awaitActive(0);
         AtomicInteger lostAnswers = new AtomicInteger();
         path.loseAnswers(() -> lostAnswers.incrementAndGet() > 0);
-        QuicPeer.Call call = client.open("GET", HOST, "/");
+        QuicPeer.Call call = declaresLength
+                ? client.open(method, HOST, "/digest", "content-length", "" + size)
+                : client.open(method, HOST, "/digest");
+        if (size > 0) {
+            call.send(BodyBytes.of(2, size)).sync();
+        }
         await().until(() -> lostAnswers.get() > 1);
 
         AtomicInteger sent = new AtomicInteger();
         path.route(number -> sent.incrementAndGet() == 1 ? null : sender);
         call.end();
-        await().until(() -> sent.get() > 1);
+        await().until(() -> sent.get() > 2);
         path.loseAnswers(() -> false);
 
         assertThat(call.status()).isEqualTo(200);
+        assertThat(call.text()).isEqualTo(BodyBytes.digest(2, size));
+    }
+
+    /** The last DATA frame is lost, but the FIN and then a reset arrive. To quiche, such a stream is finished. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCancelledUploadIsNotTakenForACompleteOne(boolean declaresLength) throws Exception {
+        int deliveredBytes = 100;
+        int lostBytes = 800;
+        proxy.start(spec());
+        DatagramPath path = path();
+        DatagramSocket sender = path.sender("127.0.0.1", true);
+        path.route(number -> sender);
+        QuicPeer client = client(path.address());
+        QuicPeer.Call call = declaresLength
+                ? client.open("POST", HOST, "/digest", "content-length", "" + (deliveredBytes + lostBytes))
+                : client.open("POST", HOST, "/digest");
+        call.send(new byte[deliveredBytes]).sync();
+        client.get(HOST, "/").body();
+        awaitActive(1);
+
+        path.route(number -> path.lastOfClient().length > lostBytes ? null : sender);
+        // The codec would send the frame's header in a packet of its own, which would reveal the truncation.
+        ByteBuf frame =
+                Unpooled.buffer().writeByte(0).writeShort(0x4000 | lostBytes).writeZero(lostBytes);
+        call.stream().pipeline().firstContext().writeAndFlush(frame).sync();
+        call.stream().shutdownOutput().sync();
+        call.stream().shutdownOutput(Http3ErrorCode.H3_REQUEST_CANCELLED.code()).sync();
+
+        assertThatThrownBy(call::status).hasCauseInstanceOf(QuicStreamResetException.class);
+        awaitActive(0);
     }
 
     /** The head of the response to a request by TCP. */
