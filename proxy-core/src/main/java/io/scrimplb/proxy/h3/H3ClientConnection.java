@@ -226,7 +226,6 @@ final class H3ClientConnection extends SweepableHandler
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         QuicStreamChannel stream = (QuicStreamChannel) message;
-        loop.memory().charge(Footprint.QUIC_STREAM);
         if (stream.type() == QuicStreamType.UNIDIRECTIONAL) {
             stream.pipeline().addFirst(new UnidirectionalInput());
             if (++unidirectional > MAX_UNIDIRECTIONAL_STREAMS) {
@@ -234,7 +233,11 @@ final class H3ClientConnection extends SweepableHandler
             }
         }
         // Netty starts reading a stream once it is passed down the pipeline. Avoid that if the connection has closed.
-        if (!closed) {
+        if (closed) {
+            // The stream has no handler, so Netty would log a warning if it later found that the client had reset it.
+            QuicInternals.forget(stream);
+        } else {
+            loop.memory().charge(Footprint.QUIC_STREAM);
             ctx.fireChannelRead(stream);
         }
     }

@@ -21,6 +21,7 @@ import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
 import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.handler.codec.quic.QuicStreamType;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
@@ -104,6 +105,27 @@ final class Http3Flood implements AutoCloseable {
                     : stream.shutdownOutput();
         }
         return connected.isSuccess();
+    }
+
+    /** Opens connections from one address, and resets all the streams that each of them allows. */
+    void resets(int connections) throws Exception {
+        Channel udp = socket(true);
+        for (int i = 0; i < connections; i++) {
+            QuicChannel connection = connect(udp).get();
+            open.add(connection);
+            loop.submit(() -> resetAllowedStreams(connection)).sync();
+        }
+    }
+
+    private static void resetAllowedStreams(QuicChannel connection) {
+        for (long i = connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL); i > 0; i--) {
+            QuicStreamChannel stream = connection
+                    .createStream(QuicStreamType.BIDIRECTIONAL, new Silent())
+                    .getNow();
+            if (stream != null) {
+                var unused = stream.shutdown(Http3ErrorCode.H3_REQUEST_CANCELLED.code());
+            }
+        }
     }
 
     /** Connects like an honest client, and returns the certificate that it gets. */

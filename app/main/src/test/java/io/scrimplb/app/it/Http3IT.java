@@ -391,6 +391,18 @@ class Http3IT {
         assertThat(running.awaitExit()).isZero();
     }
 
+    @Test
+    void aFloodOfResetStreamsDoesNotFillTheLog() throws Exception {
+        Site.Balancer balancer = start(own -> {});
+
+        try (Http3Flood flood = new Http3Flood(port, HOST)) {
+            flood.resets(20);
+        }
+
+        assertThat(request("/hello").text()).isEqualTo("hello stranger");
+        assertThat(balancer.process().stackTraceLines()).isEmpty();
+    }
+
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
     @ParameterizedTest
     @CsvSource({"SMALL, 36, 12, 40", "CONTAINER, 48, 16, 56", "SHIPPED, 84, 38, 88", "WHOLE_CONTAINER, 84, 38, 88"})
