@@ -22,7 +22,7 @@
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
     <jackson.version>2.22.1</jackson.version>

@@ -89,20 +89,14 @@ final class AbandonedPaths {
                 Long before = retransmissions.put(path.peerAddress(), path.retrans());
                 boolean repeats = before != null && path.retrans() > before;
                 sawRepetition |= repeats;
-                if (repeats || (mayAwaitWindow && !revisited.contains(clientOf(path)))) {
-                    stuck.add(clientOf(path));
+                if (repeats || (mayAwaitWindow && !revisited.contains(path.peerAddress()))) {
+                    stuck.add(path.peerAddress());
                 }
             }
         }
         if (!stuck.isEmpty()) {
             elicitReply.run();
         }
-    }
-
-    /** In path statistics and events, Netty 4.2.21 reports ports with their two bytes swapped. */
-    private static InetSocketAddress clientOf(QuicConnectionPathStats path) {
-        InetSocketAddress reported = path.peerAddress();
-        return new InetSocketAddress(reported.getAddress(), Character.reverseBytes((char) reported.getPort()));
     }
 
     /**

@@ -51,10 +51,6 @@ final class H3ClientStream extends MultiplexedStream {
 
     private boolean headCame;
     private boolean likelyBodiless;
-    private boolean lengthDeclared;
-
-    /** The number of resets that the connection had received when this stream was last seen to be unfinished. */
-    private long resetsOfOtherStreams = QuicInternals.UNKNOWN;
 
     private boolean wantsTrailers;
     private boolean responded;
@@ -108,8 +104,7 @@ final class H3ClientStream extends MultiplexedStream {
             refuse(refusal);
         } else {
             grpc = Grpc.isCall(fields);
-            lengthDeclared = requests.contentLength() != HeaderLines.NO_LENGTH;
-            likelyBodiless &= !lengthDeclared;
+            likelyBodiless &= requests.contentLength() == HeaderLines.NO_LENGTH;
             waitingHead = Arrays.copyOf(requests.form().array(), requests.form().length());
             resources.loop().memory().charge(waitingHead.length);
         }
@@ -132,7 +127,6 @@ final class H3ClientStream extends MultiplexedStream {
         }
         wantsTrailers = head.wantsTrailers;
         head.endsStream = input.hasEnded();
-        countResetsOfOtherStreams();
         Exchange begun = resources.exchangePool().take();
         exchange = begun;
         input.forwardTo(begun);
@@ -275,36 +269,8 @@ final class H3ClientStream extends MultiplexedStream {
         }
     }
 
-    /** A reset finishes its stream at once. While this stream is unfinished, all resets therefore concern others. */
-    private void countResetsOfOtherStreams() {
-        if (!lengthDeclared && !input.hasEnded() && !QuicInternals.isFinished(stream)) {
-            resetsOfOtherStreams = QuicInternals.resetsReceived(stream.parent());
-        }
-    }
-
-    /**
-     * Handles an end of the request that may be either a FIN or a reset. An upload without a declared length counts as
-     * complete only if a reset can be ruled out, because its truncation would go unnoticed.
-     */
-    private void endedSilently() {
-        if (lengthDeclared || (likelyBodiless && waitingHead != null) || isResetRuledOut()) {
-            QuicInternals.deliverMissedFin(stream);
-        } else if (exchange != null) {
-            gone();
-        }
-    }
-
-    private boolean isResetRuledOut() {
-        return resetsOfOtherStreams != QuicInternals.UNKNOWN
-                && resetsOfOtherStreams == QuicInternals.resetsReceived(stream.parent());
-    }
-
     void sweep(long nowNanos) {
         endIfCancelled();
-        countResetsOfOtherStreams();
-        if (!closed && QuicInternals.hasEndedSilently(stream)) {
-            endedSilently();
-        }
         if (exchange != null) {
             exchange.sweep(nowNanos);
         } else if (output.isSent()) {
