@@ -20,6 +20,9 @@ public final class SharedCaching {
     private static final Pattern STALE = Pattern.compile("(^|,)\\s*+(no-cache|(s-maxage|max-age)=\"?0++\"?)\\s*+(,|$)");
     private static final HeaderEdit ADD_PRIVATE = HeaderEdit.add("Cache-Control", "private");
 
+    /** Netty's date parser throws an exception for longer text. An invalid date counts as expired (RFC 9111, 5.3). */
+    private static final int MAX_DATE_LENGTH = 64;
+
     private SharedCaching() {}
 
     /**
@@ -40,7 +43,8 @@ public final class SharedCaching {
         if (PRIVATE.matcher(control).find()) {
             return true;
         }
-        Date expires = DateFormatter.parseHttpDate(value("expires", head, edits));
+        String date = value("expires", head, edits);
+        Date expires = date.length() > MAX_DATE_LENGTH ? null : DateFormatter.parseHttpDate(date);
         boolean shared = isForSharedCaches(
                 control, expires != null && expires.toInstant().isAfter(Instant.now()));
         if (shared && value("set-cookie", head, edits).isEmpty()) {

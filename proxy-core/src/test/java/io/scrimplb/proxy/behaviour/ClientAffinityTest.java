@@ -201,6 +201,7 @@ class ClientAffinityTest {
         for (String own : List.of(
                 "ETag: \"1\"",
                 "Expires: 0",
+                "Expires: " + "never ".repeat(20),
                 "Cache-Control: no-cache",
                 "Cache-Control: public, max-age=0",
                 "Cache-Control: no-cache, public",
