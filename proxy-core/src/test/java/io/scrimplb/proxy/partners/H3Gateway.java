@@ -158,8 +158,13 @@ public final class H3Gateway implements Gateway {
             Gateway.endToEnd(head).forEach(field -> headers.headers().add(field.name(), field.value()));
             boolean wanted = write(stream, headers, response);
             byte[] chunk = new byte[16_384];
+            int count = body.read(chunk);
+            if (count < 0 && body.framing() == ReceivedBody.Framing.CHUNKED) {
+                // Without a DATA frame, the proxy would see no body if it read the head and the FIN together.
+                wanted = wanted && write(stream, new DefaultHttp3DataFrame(Unpooled.EMPTY_BUFFER), response);
+            }
             // After an early response, the rest of the body is read and dropped.
-            for (int count = body.read(chunk); count >= 0; count = body.read(chunk)) {
+            for (; count >= 0; count = body.read(chunk)) {
                 wanted = wanted
                         && write(stream, new DefaultHttp3DataFrame(Unpooled.copiedBuffer(chunk, 0, count)), response);
             }
