@@ -348,8 +348,7 @@ final class H3ClientStream extends MultiplexedStream {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
-                    // In Netty, a Content-Length trailer overrides the header and can let a body of the wrong length
-                    // through.
+                    // A field that determines the framing is not allowed in a trailer (RFC 9110, 6.5.1).
                     malformed("a content-length in the trailer");
                 } else if (frame instanceof Http3HeadersFrame fields) {
                     begin();

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>Netty calls epoll_ctl twice for a new channel: once to add it and once to set its event mask. This class combines
  * the two calls.
  *
- * <p>Both bugs lose connections in Netty 4.2.21:
+ * <p>Both bugs lose connections in Netty 4.2.22:
  *
  * <ul>
  * <li>Netty removes a channel from the epoll set when its event mask becomes empty, but forgets that it did

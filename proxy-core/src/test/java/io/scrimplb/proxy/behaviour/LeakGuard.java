@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  */
 public final class LeakGuard implements AfterAllCallback {
     /**
-     * Netty 4.2.21 caches the key of an OpenSSL context, and sometimes does not release its own reference together with the
+     * Netty 4.2.22 caches the key of an OpenSSL context, and sometimes does not release its own reference together with the
      * context. There is one for each context, not for each connection, and our code does not use it.
      */
     private static final String CACHED_BY_NETTY = "DefaultOpenSslKeyMaterial";
