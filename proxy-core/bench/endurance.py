@@ -253,7 +253,9 @@ class _Site:
         return started
 
     def _environment(self, role: str) -> dict[str, str]:
-        return peers.environment({"STATE_DIRECTORY": str(self._directory / role)})
+        # The launcher, app/dist/scrimp, allows one malloc arena per processor.
+        arenas = len(os.sched_getaffinity(0))
+        return peers.environment({"STATE_DIRECTORY": str(self._directory / role), "MALLOC_ARENA_MAX": str(arenas)})
 
     def _start(self, role: str, *flags: str) -> Process:
         file = self._directory / f"{role}.json"

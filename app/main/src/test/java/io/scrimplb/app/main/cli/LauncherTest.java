@@ -72,6 +72,16 @@ class LauncherTest {
                 .endsWith("No such file or directory\nC C.UTF-8\n");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"lb", "backend"})
+    void aRoleGetsOneMallocArenaPerProcessorByDefault(String role) throws Exception {
+        write("lib/scrimplb/java/bin/java", "#!/bin/sh\necho \"${MALLOC_ARENA_MAX:-unset}\"\n");
+
+        assertThat(shell("sh bin/scrimp " + role)).isEqualTo(shell("nproc"));
+        assertThat(shell("MALLOC_ARENA_MAX=99 sh bin/scrimp " + role)).isEqualTo("99\n");
+        assertThat(shell("sh bin/scrimp deploy")).isEqualTo("unset\n");
+    }
+
     @Test
     void theLauncherKnowsEveryDefaultConfigurationFile() throws IOException {
         assertThat(Files.readString(LAUNCHER).split("\\s+"))
