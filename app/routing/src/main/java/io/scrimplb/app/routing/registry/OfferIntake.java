@@ -126,11 +126,20 @@ final class OfferIntake {
         ApplicationQuota.Fitting fitting = applications
                 .quota()
                 .fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
-        applications.replace(
-                source,
-                applications.names(source),
-                fitting.offers(),
-                name -> announcement.complete() && !byName.containsKey(name));
+        Predicate<String> removed = name -> announcement.complete() && !byName.containsKey(name);
+        Set<String> invalid = announcement.applications().stream()
+                .filter(Application::isClosed)
+                .map(closed -> validator.name(closed, ownerRights(closed, rights)))
+                .filter(name -> !byName.containsKey(name))
+                .collect(Collectors.toSet());
+        Set<String> others = new LinkedHashSet<>(applications.names(source));
+        if (others.removeAll(invalid)) {
+            // An application whose definition has just become invalid has not been replaced. Let it hold its routes
+            // until the newcomers of this announcement are recorded as its rivals, or they would lift its protection.
+            applications.replace(source, others, fitting.offers(), removed);
+            applications.followRivals(now);
+        }
+        applications.replace(source, applications.names(source), fitting.offers(), removed);
         if (!doubles.isEmpty()) {
             applications.refuse(
                     source, RegistryProblem.APPLICATION_NAME_AMBIGUOUS.about(source, OfferValidator.listed(doubles)));

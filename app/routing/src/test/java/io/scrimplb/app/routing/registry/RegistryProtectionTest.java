@@ -991,6 +991,24 @@ class RegistryProtectionTest {
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aNewcomerThatInvalidatesAProtectedDefinitionWaitsEvenIfAnAnnouncementIsSkipped(boolean skipped) {
+        Application notice = application("notice", "a.test", "/admin", null);
+        cluster.backend("web", SITE, ADMIN).registry.spec();
+
+        if (!skipped) {
+            announce("web", Claims.UNLIMITED, SITE, notice, ADMIN, ADMIN.closed(0));
+            cluster.registry.spec();
+        }
+        announce("web", Claims.UNLIMITED, SITE, notice, ADMIN.closed(0));
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+
+        announce("web", Claims.UNLIMITED, SITE, notice);
+        remove("lb", "admin");
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin notice");
+    }
+
     @Test
     void anUnreadableDefinitionTakesNoRouteFromAnApplicationThatIsServed() {
         cluster.backend("web", http("first", "a.test").closed(0), ADMIN.closed(1), SITE);
