@@ -1,9 +1,7 @@
 package io.scrimplb.proxy.http;
 
-import io.netty.handler.codec.DateFormatter;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Date;
 import java.util.Locale;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
@@ -19,9 +17,6 @@ public final class SharedCaching {
     private static final Pattern PUBLIC = Pattern.compile("(^|,)\\s*+public\\s*+(?=,|$)");
     private static final Pattern STALE = Pattern.compile("(^|,)\\s*+(no-cache|(s-maxage|max-age)=\"?0++\"?)\\s*+(,|$)");
     private static final HeaderEdit ADD_PRIVATE = HeaderEdit.add("Cache-Control", "private");
-
-    /** Netty's date parser throws an exception for longer text. An invalid date counts as expired (RFC 9111, 5.3). */
-    private static final int MAX_DATE_LENGTH = 64;
 
     private SharedCaching() {}
 
@@ -43,10 +38,10 @@ public final class SharedCaching {
         if (PRIVATE.matcher(control).find()) {
             return true;
         }
-        String date = value("expires", head, edits);
-        Date expires = date.length() > MAX_DATE_LENGTH ? null : DateFormatter.parseHttpDate(date);
+        // An invalid date counts as expired (RFC 9111, 5.3).
+        Instant expires = HttpDate.parse(value("expires", head, edits)).orElse(Instant.EPOCH);
         boolean shared = isForSharedCaches(
-                control, expires != null && expires.toInstant().isAfter(Instant.now()));
+                control, expires.isAfter(Instant.now()));
         if (shared && value("set-cookie", head, edits).isEmpty()) {
             return false;
         }

@@ -2,7 +2,9 @@ package io.scrimplb.app.files.server;
 
 import io.netty.handler.codec.DateFormatter;
 import io.scrimplb.proxy.filter.RequestInfo;
+import io.scrimplb.proxy.http.HttpDate;
 import io.scrimplb.proxy.http.HttpHeader;
+import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -91,8 +93,7 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
     /** Returns a date header as seconds since the epoch, or empty if it is missing or invalid. */
     private static Optional<Long> seconds(RequestInfo request, String name) {
         return request.header(name)
-                .map(DateFormatter::parseHttpDate)
-                .map(date -> date.toInstant().getEpochSecond());
+                .flatMap(HttpDate::parse).map(Instant::getEpochSecond);
     }
 
     private boolean isListed(List<String> lines, boolean weak) {

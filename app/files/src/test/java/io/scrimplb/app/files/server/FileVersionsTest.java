@@ -125,6 +125,16 @@ final class FileVersionsTest {
     }
 
     @Test
+    void aLongValueThatIsNoDateMatchesNothing() throws IOException {
+        Validators validators = afterReading(writeLarge("video", 1));
+        String foreignTag = '"' + "0123456789abcdef".repeat(4) + '"';
+
+        assertThat(validators.allowsRange(request("If-Range", foreignTag))).isFalse();
+        assertThat(validators.isUnchanged(request("If-Modified-Since", foreignTag))).isFalse();
+        assertThat(validators.failsPrecondition(request("If-Unmodified-Since", foreignTag))).isFalse();
+    }
+
+    @Test
     void stopsReadingWhenTheFileIsReplacedOrTheSiteCloses() throws IOException {
         DocumentRoot.Entry old = writeLarge("video", 1);
         validators(old);
