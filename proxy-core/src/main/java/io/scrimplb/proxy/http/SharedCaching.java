@@ -40,8 +40,7 @@ public final class SharedCaching {
         }
         // An invalid date counts as expired (RFC 9111, 5.3).
         Instant expires = HttpDate.parse(value("expires", head, edits)).orElse(Instant.EPOCH);
-        boolean shared = isForSharedCaches(
-                control, expires.isAfter(Instant.now()));
+        boolean shared = isForSharedCaches(control, expires.isAfter(Instant.now()));
         if (shared && value("set-cookie", head, edits).isEmpty()) {
             return false;
         }

@@ -92,8 +92,7 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
 
     /** Returns a date header as seconds since the epoch, or empty if it is missing or invalid. */
     private static Optional<Long> seconds(RequestInfo request, String name) {
-        return request.header(name)
-                .flatMap(HttpDate::parse).map(Instant::getEpochSecond);
+        return request.header(name).flatMap(HttpDate::parse).map(Instant::getEpochSecond);
     }
 
     private boolean isListed(List<String> lines, boolean weak) {

@@ -130,8 +130,10 @@ final class FileVersionsTest {
         String foreignTag = '"' + "0123456789abcdef".repeat(4) + '"';
 
         assertThat(validators.allowsRange(request("If-Range", foreignTag))).isFalse();
-        assertThat(validators.isUnchanged(request("If-Modified-Since", foreignTag))).isFalse();
-        assertThat(validators.failsPrecondition(request("If-Unmodified-Since", foreignTag))).isFalse();
+        assertThat(validators.isUnchanged(request("If-Modified-Since", foreignTag)))
+                .isFalse();
+        assertThat(validators.failsPrecondition(request("If-Unmodified-Since", foreignTag)))
+                .isFalse();
     }
 
     @Test

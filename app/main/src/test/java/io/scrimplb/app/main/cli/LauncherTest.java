@@ -77,7 +77,7 @@ class LauncherTest {
     void aRoleGetsOneMallocArenaPerProcessorByDefault(String role) throws Exception {
         write("lib/scrimplb/java/bin/java", "#!/bin/sh\necho \"${MALLOC_ARENA_MAX:-unset}\"\n");
 
-        assertThat(shell("sh bin/scrimp " + role)).isEqualTo(shell("nproc"));
+        assertThat(shell("OMP_NUM_THREADS=99 sh bin/scrimp " + role)).isEqualTo(shell("nproc"));
         assertThat(shell("MALLOC_ARENA_MAX=99 sh bin/scrimp " + role)).isEqualTo("99\n");
         assertThat(shell("sh bin/scrimp deploy")).isEqualTo("unset\n");
     }
