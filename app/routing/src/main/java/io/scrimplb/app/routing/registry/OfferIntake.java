@@ -133,18 +133,8 @@ final class OfferIntake {
                 .filter(name -> !byName.containsKey(name))
                 .collect(Collectors.toSet());
         Set<String> others = new LinkedHashSet<>(applications.names(source));
-        if (others.removeAll(invalid)) {
-            // An application whose definition has just become invalid has not been replaced. Let it hold its routes
-            // until the newcomers of this announcement are recorded as its rivals, or they would lift its protection.
-            applications.replace(source, others, fitting.offers(), removed);
-            applications.followRivals(now);
-        }
-        applications.replace(source, applications.names(source), fitting.offers(), removed);
-        if (!doubles.isEmpty()) {
-            applications.refuse(
-                    source, RegistryProblem.APPLICATION_NAME_AMBIGUOUS.about(source, OfferValidator.listed(doubles)));
-        }
-        fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
+        boolean anyBecameInvalid = others.removeAll(invalid);
+        applications.replace(source, others, fitting.offers(), removed);
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
         putFilesBeforeContainers(source, byName);
         if (announcer.isAway()) {
@@ -152,6 +142,17 @@ final class OfferIntake {
         } else {
             applications.closed().define(source, definitions, now);
         }
+        if (anyBecameInvalid) {
+            // An application whose definition has just become invalid has not been replaced. Withdraw it only after the
+            // newcomers of this announcement are recorded as its rivals, or they would lift its protection.
+            applications.followRivals(now);
+            applications.replace(source, applications.names(source), fitting.offers(), removed);
+        }
+        if (!doubles.isEmpty()) {
+            applications.refuse(
+                    source, RegistryProblem.APPLICATION_NAME_AMBIGUOUS.about(source, OfferValidator.listed(doubles)));
+        }
+        fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
     }
 
     /**

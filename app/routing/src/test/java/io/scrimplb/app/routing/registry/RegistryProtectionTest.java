@@ -1010,6 +1010,17 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void aProtectedSuccessorOfAnInvalidDefinitionMayLaterDropItsProtection() {
+        cluster.backend("web", SITE, ADMIN).registry.spec();
+        announce("web", Claims.UNLIMITED, SITE, application("next", "a.test", "/admin", ALLOW), ADMIN.closed(0));
+        cluster.registry.spec();
+
+        announce("web", Claims.UNLIMITED, SITE, application("next", "a.test", "/admin", null));
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin next");
+    }
+
+    @Test
     void anUnreadableDefinitionTakesNoRouteFromAnApplicationThatIsServed() {
         cluster.backend("web", http("first", "a.test").closed(0), ADMIN.closed(1), SITE);
 
