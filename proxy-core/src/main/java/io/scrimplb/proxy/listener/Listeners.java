@@ -123,10 +123,7 @@ public final class Listeners {
                     : openTcp(spec, handle);
         } catch (IOException e) {
             return bindFailure(
-                    spec.name(),
-                    (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()),
-                    spec.address(),
-                    e);
+                    spec.name(), (spec instanceof UdpListenerSpec ? "UDP port " : "port ") + text(spec.address()), e);
         }
         Bound opened = new Bound(spec, handle, sockets);
         if (handle.forParents()) {
@@ -201,7 +198,7 @@ public final class Listeners {
                     tcp.handle.http3(true);
                     log.info("listening on {}/udp for HTTP/3", text(address));
                 } catch (IOException e) {
-                    problems.add(bindFailure(name, "UDP port " + text(address) + " for HTTP/3", address, e));
+                    problems.add(bindFailure(name, "UDP port " + text(address) + " for HTTP/3", e));
                 }
             }
         }
@@ -420,10 +417,10 @@ public final class Listeners {
         return Map.copyOf(addresses);
     }
 
-    private static SpecProblem bindFailure(String listener, String port, InetSocketAddress address, IOException cause) {
+    private static SpecProblem bindFailure(String listener, String port, IOException cause) {
         SpecProblem.Reason reason = SpecProblem.Reason.PORT_NOT_BOUND;
         String what = " cannot be bound: " + cause.getMessage();
-        if (ConnectFailures.isDenied(cause, address)) {
+        if (ConnectFailures.isDenied(cause)) {
             reason = SpecProblem.Reason.PORT_NOT_PERMITTED;
             what = " may not be bound by this user";
         } else if (ConnectFailures.isPortInUse(cause)) {

@@ -1,30 +1,33 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.unix.Errors;
 import java.net.BindException;
 import java.net.ConnectException;
-import java.net.DatagramSocket;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.NoRouteToHostException;
 import java.net.PortUnreachableException;
-import java.net.SocketException;
 import java.util.Locale;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Explains why a socket could not be connected or bound.
  *
- * <p>The C library translates its error messages. Errors of the native transport are therefore recognized by their
- * Linux error number, and those of the JDK by their type. The English text is used where the type is ambiguous.
+ * <p>Errors of the native transport are recognized by their Linux error number. The JDK reports only an exception type
+ * and the C library's message, which may be translated. That message is therefore compared both with the English text
+ * and with the C library's own text for the error number.
  */
 public final class ConnectFailures {
     /** Precedes the error number in the messages of the native transport, whose exceptions may lack a field for it. */
     private static final String BEFORE_ERRNO = "failed with error(-";
 
-    private static final int FIRST_UNPRIVILEGED_PORT = 1024;
+    /**
+     * Whether the C library may translate its messages. If it does not, there is no need to load the native transport
+     * to look them up. The {@code scrimp} launcher turns translation off.
+     */
+    private static final boolean MAY_BE_TRANSLATED = mayBeTranslated();
 
+    private static final int EPERM = 1;
     private static final int EAGAIN = 11;
     private static final int EACCES = 13;
     private static final int ENFILE = 23;
@@ -53,7 +56,7 @@ public final class ConnectFailures {
         if (cause instanceof ConnectTimeoutException) {
             return "no answer";
         }
-        return cause instanceof NoRouteToHostException || said.contains("No route to host")
+        return cause instanceof NoRouteToHostException || is(cause, EHOSTUNREACH, "no route to host")
                 ? "no route to that host"
                 : cause instanceof AdminAddressException || is(cause, ECONNREFUSED, "refused")
                         ? "connection refused"
@@ -91,35 +94,8 @@ public final class ConnectFailures {
     }
 
     /** Returns whether binding failed because this user may not open the port. */
-    public static boolean isDenied(Throwable cause, InetSocketAddress address) {
-        return isDenied(cause)
-                || (cause instanceof BindException
-                        && address.getPort() > 0
-                        && address.getPort() < FIRST_UNPRIVILEGED_PORT
-                        && portInUseMessage(address.getAddress())
-                                .filter(inUse -> !message(cause).contains(inUse))
-                                .isPresent());
-    }
-
-    /**
-     * Binds a free port twice to learn how this process's language describes a port in use. The JDK throws the same
-     * exception for a taken port, a forbidden port and a foreign address. Returns empty if the address is unusable.
-     */
-    private static Optional<String> portInUseMessage(InetAddress address) {
-        try (DatagramSocket first = new DatagramSocket(0, address)) {
-            try {
-                new DatagramSocket(first.getLocalPort(), address).close();
-                return Optional.empty();
-            } catch (BindException inUse) {
-                return Optional.of(message(inUse));
-            }
-        } catch (SocketException unusable) {
-            return Optional.empty();
-        }
-    }
-
-    static boolean isDenied(Throwable cause) {
-        return is(cause, EACCES, "permission denied");
+    public static boolean isDenied(Throwable cause) {
+        return is(cause, EACCES, "permission denied") || is(cause, EPERM, "not permitted");
     }
 
     /** Returns whether connecting failed because this machine has run out of source ports. */
@@ -136,7 +112,31 @@ public final class ConnectFailures {
 
     private static boolean is(Throwable cause, int errno, String englishText) {
         String message = message(cause);
-        return message.contains(message.contains(BEFORE_ERRNO) ? BEFORE_ERRNO + errno + ")" : englishText);
+        if (message.contains(BEFORE_ERRNO)) {
+            return message.contains(BEFORE_ERRNO + errno + ")");
+        }
+        return message.contains(englishText) || (MAY_BE_TRANSLATED && containsTranslation(message, errno));
+    }
+
+    /** Java cannot call strerror(3), but the native transport ends its messages with the result of that function. */
+    private static boolean containsTranslation(String message, int errno) {
+        if (!Epoll.isAvailable()) {
+            return false;
+        }
+        String sample = message(Errors.newIOException("", -errno));
+        return message.contains(sample.substring(sample.indexOf(':') + 1).strip());
+    }
+
+    /** The variable {@code LANGUAGE} is a list such as {@code en_GB:de}, and takes precedence over the locale. */
+    private static boolean mayBeTranslated() {
+        String preferred = System.getenv().getOrDefault("LANGUAGE", "");
+        String languages = preferred.isEmpty() ? System.getProperty("user.language", "") : preferred;
+        for (String language : languages.split(":", -1)) {
+            if (!language.equalsIgnoreCase("C") && !language.startsWith("en")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static String message(Throwable cause) {

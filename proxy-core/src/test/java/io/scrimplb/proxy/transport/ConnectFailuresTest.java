@@ -7,11 +7,16 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
 import io.scrimplb.proxy.transport.Prober.Result;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that errors are recognized if the C library has translated their messages. */
@@ -45,16 +50,43 @@ class ConnectFailuresTest {
     }
 
     @Test
-    void aForbiddenPortIsDistinguishedFromATakenOne() throws IOException {
-        InetSocketAddress http = new InetSocketAddress(80);
-        BindException denied = new BindException("Keine Berechtigung");
-        assertThat(ConnectFailures.isDenied(denied, http)).isTrue();
-        assertThat(ConnectFailures.isDenied(denied, new InetSocketAddress(8080)))
-                .isFalse();
+    void ambiguousErrorsOfTheJdkAreRecognizedByTheirTranslatedText() throws Exception {
+        if (!Epoll.isAvailable() || !Files.exists(Path.of("/usr/share/locale/de/LC_MESSAGES/libc.mo"))) {
+            Prerequisite.missing("the translations of the C library are missing: apt-get install libc-l10n");
+        }
+        ProcessBuilder builder = new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-cp",
+                System.getProperty("java.class.path"),
+                InGerman.class.getName());
+        builder.environment().putAll(Map.of("LANGUAGE", "de", "LC_ALL", "C.UTF-8"));
 
-        try (ServerSocket taken = new ServerSocket(0)) {
-            Throwable inUse = catchThrowable(() -> new ServerSocket(taken.getLocalPort()).close());
-            assertThat(ConnectFailures.isDenied(inUse, http)).isFalse();
+        Process process = builder.redirectErrorStream(true).start();
+        List<String> output = process.inputReader().lines().toList();
+
+        assertThat(process.waitFor()).as("%s", output).isZero();
+    }
+
+    /** Runs in a process of its own, because the C library takes its language from the environment. */
+    static final class InGerman {
+        private InGerman() {}
+
+        public static void main(String[] arguments) throws IOException {
+            try (ServerSocket taken = new ServerSocket(0)) {
+                Throwable inUse = catchThrowable(() -> new ServerSocket(taken.getLocalPort()).close());
+                assertThat(inUse).hasMessageContaining("Adresse");
+                assertThat(ConnectFailures.isDenied(inUse)).isFalse();
+            }
+            assertThat(ConnectFailures.isDenied(new BindException("Keine Berechtigung")))
+                    .isTrue();
+            assertThat(ConnectFailures.isDenied(new SocketException("Die Operation ist nicht erlaubt")))
+                    .isTrue();
+            assertThat(ConnectFailures.noRoute(new SocketException("Das Netzwerk ist nicht erreichbar")))
+                    .isTrue();
+            assertThat(ConnectFailures.noFileDescriptor(new SocketException("Zu viele offene Dateien")))
+                    .isTrue();
+            assertThat(Result.of(new ConnectException("Die Wartezeit für die Verbindung ist abgelaufen")))
+                    .isEqualTo(Result.TIMED_OUT);
         }
     }
 

@@ -22,6 +22,7 @@ import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.membership.Role;
@@ -158,14 +159,18 @@ class FilesIT {
         String common = "listen-port: " + port + "\ndomains: site.test\nhealth: { path: /a.txt }\n";
         Files.writeString(apps.resolve("web.yaml"), common + "files: " + files.root());
         Files.writeString(apps.resolve("api.yaml"), common + "paths: /api\naddress: unix:" + socket);
-        Site.Balancer balancer = site.balancer(config -> {
-            config.put("cluster-secret", ClusterSecret.generate().reveal());
-            config.putObject("load-balancer-config")
-                    .put("state-dir", directory.resolve("state").toString());
-            config.putObject("backend-config")
-                    .put("application-config-dir", apps.toString())
-                    .put("allowed-dirs", directory.toString());
-        });
+        // The replacement would fail if a parallel test took port 80 at the wrong moment.
+        String[] jvm = Rig.smallJvmWith("-D" + ListenDefaults.HTTP_PORT_PROPERTY + "=" + port);
+        Site.Balancer balancer = site.balancer(
+                config -> {
+                    config.put("cluster-secret", ClusterSecret.generate().reveal());
+                    config.putObject("load-balancer-config")
+                            .put("state-dir", directory.resolve("state").toString());
+                    config.putObject("backend-config")
+                            .put("application-config-dir", apps.toString())
+                            .put("allowed-dirs", directory.toString());
+                },
+                jvm);
         Admin admin = balancer.admin();
 
         Waiting.routed(port, "site.test", "home");
@@ -187,7 +192,7 @@ class FilesIT {
         assertThat(ask(port, "GET /").body()).isEqualTo("docs");
 
         Waiting.until("it can be replaced", () -> Files.exists(directory.resolve("state/handover/running")));
-        rig.scrimp("lb", "--replace", "-c", file).start();
+        rig.scrimp("lb", "--replace", "-c", file).jvm(jvm).start();
         assertThat(balancer.process().awaitExit()).isZero();
         assertThat(ask(port, "GET /").body()).isEqualTo("docs");
         assertThat(ask(port, "GET /api/x").status()).isEqualTo(200);

@@ -63,6 +63,7 @@ public final class SavedBackends {
      *
      * @param lastSeen when the backend was last in the cluster; null if it was still a member when the file was written
      * @param told the backend's announcement of its applications, encoded as in messages between load balancers
+     * @param balancer whether the member is another load balancer with applications of its own
      * @param own false in newly written files. Older files also stored the load balancer's own applications, and marked
      *     that entry with true
      */
@@ -72,6 +73,7 @@ public final class SavedBackends {
             String address,
             int port,
             JsonNode told,
+            @JsonInclude(NON_DEFAULT) boolean balancer,
             @JsonInclude(NON_DEFAULT) boolean own) {}
 
     private final SavedState file;
@@ -170,6 +172,7 @@ public final class SavedBackends {
                         address,
                         member.address().getPort(),
                         told,
+                        member.role() == Role.LOAD_BALANCER,
                         false));
             }
         }
@@ -207,8 +210,8 @@ public final class SavedBackends {
         if (address == null || told == null) {
             return Optional.empty();
         }
-        Member member =
-                new Member(told.memberId(), entry.name(), Role.BACKEND, new InetSocketAddress(address, entry.port()));
+        Role role = entry.balancer() ? Role.LOAD_BALANCER : Role.BACKEND;
+        Member member = new Member(told.memberId(), entry.name(), role, new InetSocketAddress(address, entry.port()));
         return Optional.of(new SavedBackend(member, told.announcement(), told.facts(), lastSeen));
     }
 }

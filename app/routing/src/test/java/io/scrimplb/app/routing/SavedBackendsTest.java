@@ -122,6 +122,21 @@ class SavedBackendsTest {
     }
 
     @Test
+    void anotherLoadBalancerKeepsItsRole() {
+        SavedBackend backend = lastSeenNow(Claims.UNLIMITED);
+        Member member = new Member(
+                backend.member().id(),
+                "lb2",
+                Role.LOAD_BALANCER,
+                backend.member().address());
+        SavedBackend balancer = new SavedBackend(member, backend.announcement(), backend.facts(), NOW);
+
+        write(balancer, backend);
+
+        assertThat(read("one", NOW)).containsExactly(balancer, backend);
+    }
+
+    @Test
     void theNextRunReadsTheBackendsWithTheRightsOfTheirTokens() {
         Claims limited = new Claims(List.of("*.example.com"), List.of(PortRange.of(8080)));
         write(backend(Claims.UNLIMITED), backend(limited));

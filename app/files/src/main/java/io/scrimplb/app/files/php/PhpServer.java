@@ -22,6 +22,7 @@ import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.ScriptContext;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.seed.io.IoErrorText;
@@ -217,7 +218,7 @@ public final class PhpServer {
                 ? new HostPort(host.getHostString(), host.getPort()).toString()
                 : "unix:" + address;
         boolean timedOut = cause instanceof ConnectTimeoutException || cause instanceof SocketTimeoutException;
-        stopped = !UnixSockets.isBusy(cause) && !timedOut;
+        stopped = !ConnectFailures.isBacklogFull(cause) && !timedOut;
         ofConnection.set(FilesProblem.PHP_UNREACHABLE.of(shown, IoErrorText.text(cause)));
     }
 

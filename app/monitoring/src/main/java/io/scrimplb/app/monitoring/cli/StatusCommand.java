@@ -97,7 +97,8 @@ public record StatusCommand(CommandContext context) {
             boolean silent = fleet.unanswered().contains(member.handle());
             members.row(
                     fleet.displayName(member),
-                    StatusSummary.role(member) + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
+                    StatusSummary.name(member.role())
+                            + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
                     AddressText.of(member.address()),
                     silent ? "does not answer" : member.condition().label());
         }

@@ -5,7 +5,6 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Condition;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
-import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.Role;
@@ -136,13 +135,6 @@ final class StatusSummary {
                                 role == Role.LOAD_BALANCER ? member.isJoinedLoadBalancer() : member.role() == role)
                         .count(),
                 name(role));
-    }
-
-    /** Names a member's role. Absent load balancers are restored as backends, so an absent backend may be either. */
-    static String role(MemberStatus member) {
-        return member.role() == Role.BACKEND && member.condition() == MemberStatus.Condition.AWAY
-                ? "member"
-                : name(member.role());
     }
 
     static String name(Role role) {

@@ -25,7 +25,6 @@ import java.time.Clock;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -134,9 +133,8 @@ public final class OfflineChecks {
             }
             return Optional.empty();
         } catch (IOException e) {
-            String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
             return Optional.of(
-                    ConnectFailures.isDenied(e, new InetSocketAddress(port.number())) || message.contains("permitted")
+                    ConnectFailures.isDenied(e)
                             ? DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number())
                             : DoctorFinding.PORT_OCCUPIED.of(
                                     port,

@@ -110,7 +110,7 @@ export function MachinesPage({ route }) {
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
         ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
-    ['Machine', one => named(machineMark(one), one.label, html`<small>${one.role !== 'backend' ? 'Load balancer' : one.state === 'away' ? 'Member' : 'Backend'}, ${stateText(one)}</small>`)],
+    ['Machine', one => named(machineMark(one), one.label, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
     ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
     ['Applications', applicationsOf],
     ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],

@@ -14,7 +14,6 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -311,16 +310,5 @@ class StatusSummaryTest {
                 .startsWith("Warning: git")
                 .doesNotContain("database");
         assertThat(StatusSummary.state(fleet, git)).isEqualTo("needs attention");
-    }
-
-    @Test
-    void anAbsentMemberIsNotCalledABackend() {
-        assertThat(roleOfBackend(MemberStatus.Condition.AWAY)).isEqualTo("member");
-        assertThat(roleOfBackend(MemberStatus.Condition.CONFIRMED)).isEqualTo("backend");
-    }
-
-    private static String roleOfBackend(MemberStatus.Condition condition) {
-        return StatusSummary.role(new MemberStatus(
-                "1", "two-1", "two", Role.BACKEND, new InetSocketAddress(7800), condition, false, null));
     }
 }

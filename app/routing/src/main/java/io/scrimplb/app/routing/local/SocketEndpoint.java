@@ -111,7 +111,7 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
         } catch (IOException e) {
             if (ConnectFailures.noFileDescriptor(e)) {
                 attempt.result().completeExceptionally(e);
-            } else if (UnixSockets.isBusy(e)) {
+            } else if (ConnectFailures.isBacklogFull(e)) {
                 problem.set(RoutingProblem.SOCKET_BUSY.of(socket.path(), IoErrorText.text(e)));
                 timer.after(RETRY, () -> enqueue(attempt));
             } else if (UnixSockets.isChanging(e) && attempt.retries().incrementAndGet() <= UnixSockets.MAX_RETRIES) {
@@ -150,7 +150,7 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
             try {
                 open(SocketApi.NIO).unsafe().closeForcibly();
             } catch (IOException e) {
-                setStopped(!UnixSockets.isBusy(e));
+                setStopped(!ConnectFailures.isBacklogFull(e));
             }
         }
         return fault;

@@ -18,10 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A current cluster member, or a backend that has recently left.
+ * A current cluster member, or a member with applications that has recently left.
  *
- * @param member the member's identity. If it was loaded from saved state, its role is assumed to be backend until the
- *     member rejoins
  * @param absence null unless the member has left the cluster
  */
 record MemberSource(
@@ -192,11 +190,7 @@ record MemberSource(
         Instant lastSeen =
                 absence == null ? null : absence.leftAt() != null ? now.toDate(absence.leftAt()) : absence.lastSeen();
         return !self && hasApplications() && announcement != null && facts != null
-                ? Optional.of(new SavedBackend(
-                        new Member(member.id(), member.name(), Role.BACKEND, member.address()),
-                        announcement,
-                        facts,
-                        lastSeen))
+                ? Optional.of(new SavedBackend(member, announcement, facts, lastSeen))
                 : Optional.empty();
     }
 

@@ -127,13 +127,16 @@ final class OfferIntake {
                 .quota()
                 .fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
         Predicate<String> removed = name -> announcement.complete() && !byName.containsKey(name);
-        Set<String> invalid = announcement.applications().stream()
-                .filter(Application::isClosed)
-                .map(closed -> validator.name(closed, ownerRights(closed, rights)))
-                .filter(name -> !byName.containsKey(name))
-                .collect(Collectors.toSet());
         Set<String> others = new LinkedHashSet<>(applications.names(source));
-        boolean anyBecameInvalid = others.removeAll(invalid);
+        boolean anyBecameInvalid = false;
+        for (Application application : announcement.applications()) {
+            if (application.isClosed()) {
+                String name = validator.name(application, ownerRights(application, rights));
+                if (!byName.containsKey(name) && others.remove(name)) {
+                    anyBecameInvalid = true;
+                }
+            }
+        }
         applications.replace(source, others, fitting.offers(), removed);
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
         putFilesBeforeContainers(source, byName);

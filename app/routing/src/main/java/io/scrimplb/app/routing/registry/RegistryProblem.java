@@ -370,7 +370,7 @@ public enum RegistryProblem implements ProblemCode {
             "Change one of the two ports.")),
     ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
 
-    // Problems with members and listeners. A saved member has no role, so a missing one may be a load balancer.
+    // Problems with members and listeners.
     BACKEND_MISSING(warning(
                     "backend",
                     "Scrimp on {name} is gone",

@@ -284,6 +284,23 @@ class RegistryClusterEventsTest {
     }
 
     @Test
+    void anAbsentLoadBalancerIsRestoredAsALoadBalancer() {
+        cluster.joinLoadBalancer("lb2");
+        cluster.announce("lb2", http("shop"));
+        cluster.leave("lb2");
+
+        Registry next = cluster.restarted();
+        next.restore(cluster.registry.backendsToSave());
+        next.view(cluster.currentView());
+
+        assertThat(TestCluster.endpoints(next, "shop")).containsExactly("lb2");
+        assertThat(next.status().members())
+                .filteredOn(member -> member.condition() == MemberStatus.Condition.AWAY)
+                .extracting(MemberStatus::role)
+                .containsExactly(Role.LOAD_BALANCER);
+    }
+
+    @Test
     void aSavedBackendKeepsItsDateUntilTheClusterConfirmsIt() {
         assertThat(cluster.registry.backendsToSave())
                 .extracting(SavedBackend::lastSeen)

@@ -10,15 +10,12 @@ import io.netty.channel.unix.Socket;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
-import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessMode;
@@ -123,49 +120,7 @@ public final class UnixSockets {
             return new NioDomainSocketChannel(channel);
         } catch (IOException e) {
             channel.close();
-            // The JDK has no exception type for a full backlog, and the message may be translated.
-            boolean mayBeBusy = e.getClass() == SocketException.class && !isBusy(e) && Files.exists(path);
-            throw mayBeBusy && BacklogFullException.matches(e) ? new BacklogFullException(e) : e;
-        }
-    }
-
-    /** Signals a full backlog that the system has reported in a language other than English. */
-    private static final class BacklogFullException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        /** Linux admits two connections to a backlog of one, so the third attempt fails. */
-        private static final int ATTEMPTS = 3;
-
-        private static final Optional<String> SYSTEM_MESSAGE = provoke();
-
-        BacklogFullException(IOException cause) {
-            super(cause.getMessage(), cause);
-        }
-
-        static boolean matches(IOException failure) {
-            return SYSTEM_MESSAGE.isPresent() && SYSTEM_MESSAGE.get().equals(failure.getMessage());
-        }
-
-        /** Learns the system's message by filling the backlog of a temporary socket. */
-        private static Optional<String> provoke() {
-            try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-                var address = (UnixDomainSocketAddress) server.bind(null, 1).getLocalAddress();
-                try {
-                    for (int i = 0; i < ATTEMPTS; i++) {
-                        try (SocketChannel client = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-                            client.configureBlocking(false);
-                            client.connect(address);
-                        }
-                    }
-                    return Optional.empty();
-                } catch (SocketException full) {
-                    return Optional.ofNullable(full.getMessage());
-                } finally {
-                    Files.deleteIfExists(address.getPath());
-                }
-            } catch (IOException noTemporarySocket) {
-                return Optional.empty();
-            }
+            throw e;
         }
     }
 
@@ -224,11 +179,6 @@ public final class UnixSockets {
     /** Returns whether {@link #connect} failed because the socket's path changed during the call. */
     public static boolean isChanging(IOException cause) {
         return CHANGING.equals(cause.getMessage());
-    }
-
-    /** Returns whether a connection failed only because the server's backlog is full. */
-    public static boolean isBusy(Throwable cause) {
-        return ConnectFailures.isBacklogFull(cause) || cause instanceof BacklogFullException;
     }
 
     /**

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
@@ -135,7 +136,7 @@ final class UnixSocketsTest {
                             .closeForcibly();
                 }
             } catch (IOException e) {
-                System.out.println("busy: " + UnixSockets.isBusy(e));
+                System.out.println("busy: " + ConnectFailures.isBacklogFull(e));
             }
         }
     }
