@@ -206,7 +206,21 @@ final class ClosedPaths {
      * /admin} later goes down, its stored route is blocked. This keeps its requests from reaching a public {@code /}.
      */
     void define(String source, List<Definition> definitions, Instant now) {
+        define(source, definitions, Set.of(), now);
+    }
+
+    /**
+     * Like {@link #define(String, List, Instant)}, but treats some earlier definitions as still announced.
+     *
+     * @param retained the names of the applications whose earlier definitions remain in force
+     */
+    void define(String source, List<Definition> definitions, Set<String> retained, Instant now) {
         Set<Offered> own = new LinkedHashSet<>();
+        for (Offered earlier : offered.getOrDefault(source, Set.of())) {
+            if (retained.contains(earlier.key().name())) {
+                own.add(earlier);
+            }
+        }
         for (Definition definition : definitions) {
             if (definition.needsEntry()) {
                 // When an edit breaks an application file, the backend announces both the broken definition and the

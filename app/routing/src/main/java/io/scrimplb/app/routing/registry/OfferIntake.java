@@ -128,28 +128,32 @@ final class OfferIntake {
                 .fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
         Predicate<String> removed = name -> announcement.complete() && !byName.containsKey(name);
         Set<String> others = new LinkedHashSet<>(applications.names(source));
-        boolean anyBecameInvalid = false;
+        Set<String> invalidated = new LinkedHashSet<>();
         for (Application application : announcement.applications()) {
             if (application.isClosed()) {
                 String name = validator.name(application, ownerRights(application, rights));
                 if (!byName.containsKey(name) && others.remove(name)) {
-                    anyBecameInvalid = true;
+                    invalidated.add(name);
                 }
             }
         }
         applications.replace(source, others, fitting.offers(), removed);
         List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
         putFilesBeforeContainers(source, byName);
+        if (!invalidated.isEmpty()) {
+            // An application whose definition has just become invalid has not been replaced. Keep its last valid
+            // definition until the newcomers of this announcement are recorded as its rivals, or they would lift its
+            // protection.
+            if (!announcer.isAway()) {
+                applications.closed().define(source, definitions, invalidated, now);
+            }
+            applications.followRivals(now);
+            applications.replace(source, applications.names(source), fitting.offers(), removed);
+        }
         if (announcer.isAway()) {
             applications.closed().defineAway(definitions, now);
         } else {
             applications.closed().define(source, definitions, now);
-        }
-        if (anyBecameInvalid) {
-            // An application whose definition has just become invalid has not been replaced. Withdraw it only after the
-            // newcomers of this announcement are recorded as its rivals, or they would lift its protection.
-            applications.followRivals(now);
-            applications.replace(source, applications.names(source), fitting.offers(), removed);
         }
         if (!doubles.isEmpty()) {
             applications.refuse(

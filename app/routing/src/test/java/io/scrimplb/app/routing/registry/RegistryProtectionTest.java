@@ -1009,6 +1009,22 @@ class RegistryProtectionTest {
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin notice");
     }
 
+    @ParameterizedTest
+    @CsvSource({"a.test, /admni", "a.test, /", "b.test, /admin"})
+    void aNewcomerWaitsEvenIfTheInvalidDefinitionNamesAnotherRoute(String domain, String path) {
+        Application notice = application("notice", "a.test", "/admin", null);
+        cluster.backend("web", SITE, ADMIN).registry.spec();
+
+        announce(
+                "web",
+                Claims.UNLIMITED,
+                SITE,
+                notice,
+                application("admin", domain, path, ALLOW).closed(0));
+
+        assertThat(cluster.routes()).contains(CLOSED_ROUTE).noneMatch(route -> route.endsWith("notice"));
+    }
+
     @Test
     void aProtectedSuccessorOfAnInvalidDefinitionMayLaterDropItsProtection() {
         cluster.backend("web", SITE, ADMIN).registry.spec();
