@@ -176,6 +176,14 @@ public interface ClientStream {
     long bytesTaken();
 
     /**
+     * Returns {@link #bytesTaken} without the bytes that are known to wait in the kernel. The kernel accepts data in
+     * large steps, between which a slow reader looks like one that has paused. May cost a system call.
+     */
+    default long bytesTransmitted() {
+        return bytesTaken();
+    }
+
+    /**
      * Adds to the count of bytes received from the client. After an HTTP/1.1 upgrade (such as to WebSocket), data no
      * longer passes through this object, so it must be reported here.
      */

@@ -103,7 +103,7 @@ final class ExchangeProgress {
             // one.
             boolean owesBody = clientSends && !request.unframed();
             long pausedNanos = unread.still(client.pendingMark() + client.bytesTaken(), nowNanos);
-            if (isTooSlow(clientReads, client.bytesTaken(), deadlines, nowNanos)
+            if (isTooSlow(clientReads, clientReads ? client.bytesTransmitted() : 0, deadlines, nowNanos)
                     || ((clientReads || owesBody) && still > deadlines.tunnelIdle())
                     || (pausedNanos > deadlines.clientIdle() && !mayStayPaused(client, pausedNanos))) {
                 return LocalReply.CLIENT_TIMEOUT;

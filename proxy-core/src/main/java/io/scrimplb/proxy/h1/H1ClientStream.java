@@ -17,6 +17,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.KernelSocket;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SendBuffer;
@@ -255,6 +256,11 @@ final class H1ClientStream implements ClientStream {
     public long bytesTaken() {
         // This is approximate, because pending bytes may include TLS overhead.
         return bytesOut - LingeringClose.unsentBytes(channel());
+    }
+
+    @Override
+    public long bytesTransmitted() {
+        return bytesTaken() - KernelSocket.unsentBytes(channel());
     }
 
     @Override

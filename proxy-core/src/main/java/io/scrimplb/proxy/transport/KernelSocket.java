@@ -160,8 +160,8 @@ public final class KernelSocket {
         return info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED);
     }
 
-    /** Bytes that the kernel has accepted and still has to send. */
-    static int unsentBytes(Channel channel) {
+    /** Bytes that the kernel has accepted and still has to send, or 0 without the native transport. */
+    public static int unsentBytes(Channel channel) {
         ByteBuffer info = get(channel, SOL_TCP, TCP_INFO, INFO_BYTES);
         // After a reset, Linux discards the unsent data but keeps reporting its size.
         return info.get(STATE) == TCP_CLOSE ? 0 : info.getInt(NOTSENT_BYTES);

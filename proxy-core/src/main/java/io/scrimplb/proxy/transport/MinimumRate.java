@@ -7,6 +7,10 @@ import java.util.concurrent.TimeUnit;
  * timeout instead.) The client earns credit for each byte and steadily loses credit while the proxy waits for it. It is
  * too slow when the credit runs out.
  *
+ * <p>A client that resumes after a long pause starts without debt, because its first packets may be small. It must then
+ * earn the full credit before another pause is forgiven. Otherwise a few bytes after each pause would be enough to
+ * keep a transfer open.
+ *
  * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
 public final class MinimumRate {
@@ -18,6 +22,14 @@ public final class MinimumRate {
      */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
+    /** Tracks the one long pause for which a client is not charged. */
+    private enum FreePause {
+        AVAILABLE,
+        RUNNING,
+        USED
+    }
+
+    private FreePause freePause = FreePause.AVAILABLE;
     private double credit;
     private long sinceNanos;
     private long seenBytes;
@@ -43,19 +55,22 @@ public final class MinimumRate {
      * @param graceNanos how far the client may fall behind, expressed as transfer time at the minimum rate
      */
     public boolean isTooSlow(long bytes, long perSecond, long graceNanos, long nowNanos) {
-        long moved = bytes - seenBytes;
-        long passedNanos = Math.min(nowNanos - sinceNanos, LONGEST_STEP_NANOS);
+        // The total can fall, for example when the caller turns from the request body to the response.
+        long moved = Math.max(0, bytes - seenBytes);
+        long passedNanos = waiting ? Math.min(nowNanos - sinceNanos, LONGEST_STEP_NANOS) : 0;
         seenBytes = bytes;
         sinceNanos = nowNanos;
-        if (!waiting) {
-            waiting = true;
-            return false;
-        }
+        waiting = true;
+
         double full = perSecond * (graceNanos / NANOS_PER_SECOND);
         credit = Math.min(credit, full) + moved - perSecond * (passedNanos / NANOS_PER_SECOND);
-        if (credit < 0 && moved == 0) {
-            credit = 0;
+        if (credit >= full) {
+            freePause = FreePause.AVAILABLE;
+        } else if (freePause == FreePause.RUNNING || (freePause == FreePause.AVAILABLE && moved == 0 && credit < 0)) {
+            credit = Math.max(credit, 0);
+            freePause = moved == 0 ? FreePause.RUNNING : FreePause.USED;
         }
-        return credit < 0;
+        credit = Math.max(credit, -full);
+        return moved > 0 && credit < 0;
     }
 }

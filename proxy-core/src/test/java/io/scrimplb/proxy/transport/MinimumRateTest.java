@@ -48,6 +48,25 @@ final class MinimumRateTest {
     }
 
     @Test
+    void smallBurstsBetweenPausesAreTooSlow() {
+        assertThat(tooSlowAfter(second -> second / 50 * 30)).isEqualTo(100);
+        assertThat(tooSlowAfter(second -> second / 5 * 100)).isBetween(30L, 50L);
+    }
+
+    @Test
+    void aClientMayResumeSlowlyAfterEachLongPause() {
+        LongUnaryOperator pausesForHalfOfTheTime =
+                second -> (second / 600 * 300 + Math.max(0, second % 600 - 299)) * 150;
+
+        assertThat(tooSlowAfter(pausesForHalfOfTheTime)).isEqualTo(-1);
+    }
+
+    @Test
+    void aLargeUploadDoesNotCountAgainstTheDownloadThatFollowsIt() {
+        assertThat(tooSlowAfter(second -> second % 60 * 1_000_000)).isEqualTo(-1);
+    }
+
+    @Test
     void bytesOfLongAgoDoNotHelp() {
         assertThat(tooSlowAfter(second -> Math.min(second, 10) * 1_000_000 + second))
                 .isBetween(40L, 43L);
