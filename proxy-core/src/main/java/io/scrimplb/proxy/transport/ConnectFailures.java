@@ -22,10 +22,10 @@ public final class ConnectFailures {
     private static final String BEFORE_ERRNO = "failed with error(-";
 
     /**
-     * Whether the C library may translate its messages. If it does not, there is no need to load the native transport
-     * to look them up. The {@code scrimp} launcher turns translation off.
+     * Whether translated messages must and can be looked up. A process whose messages are English does not load the
+     * native transport for this. The {@code scrimp} launcher turns translation off.
      */
-    private static final boolean MAY_BE_TRANSLATED = mayBeTranslated();
+    private static final boolean USES_TRANSLATIONS = mayBeTranslated() && Epoll.isAvailable();
 
     private static final int EPERM = 1;
     private static final int EAGAIN = 11;
@@ -49,6 +49,9 @@ public final class ConnectFailures {
     }
 
     private ConnectFailures() {}
+
+    /** Initializes this class, which may load a library. That must not wait until the process has run out of files. */
+    static void initialize() {}
 
     /** Returns a short description of a connection failure, such as "connection refused". */
     public static String reason(Throwable cause) {
@@ -88,9 +91,14 @@ public final class ConnectFailures {
         return is(cause, EAGAIN, "temporarily unavailable");
     }
 
-    /** Returns whether binding failed because the port is taken. With NIO, other bind errors have the same type. */
+    /** Returns whether binding is known to have failed because the port is taken. */
     public static boolean isPortInUse(Throwable cause) {
-        return cause instanceof BindException || is(cause, EADDRINUSE, "in use");
+        return is(cause, EADDRINUSE, "in use");
+    }
+
+    /** Returns whether the port may be taken. The JDK uses the same exception type for other bind errors. */
+    static boolean mayBePortInUse(Throwable cause) {
+        return cause instanceof BindException || isPortInUse(cause);
     }
 
     /** Returns whether binding failed because this user may not open the port. */
@@ -115,14 +123,11 @@ public final class ConnectFailures {
         if (message.contains(BEFORE_ERRNO)) {
             return message.contains(BEFORE_ERRNO + errno + ")");
         }
-        return message.contains(englishText) || (MAY_BE_TRANSLATED && containsTranslation(message, errno));
+        return message.contains(englishText) || (USES_TRANSLATIONS && containsTranslation(message, errno));
     }
 
     /** Java cannot call strerror(3), but the native transport ends its messages with the result of that function. */
     private static boolean containsTranslation(String message, int errno) {
-        if (!Epoll.isAvailable()) {
-            return false;
-        }
         String sample = message(Errors.newIOException("", -errno));
         return message.contains(sample.substring(sample.indexOf(':') + 1).strip());
     }

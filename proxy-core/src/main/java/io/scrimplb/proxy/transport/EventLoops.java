@@ -41,6 +41,7 @@ public final class EventLoops implements AutoCloseable {
     private final Dialer dialer;
 
     EventLoops(SocketApi api, int count, KernelPipes pipes) {
+        ConnectFailures.initialize();
         this.api = api;
         this.group = new FailFastLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
         this.dialer = new Dialer(api);

@@ -185,7 +185,7 @@ public final class ListeningSockets implements BoundPort {
             try {
                 return bindOne(loops, loops.loops().get(0), wanted, false, slackDivisor, connections, accepts);
             } catch (IOException e) {
-                if (!ConnectFailures.isPortInUse(e) || attempt == CLAIM_ATTEMPTS) {
+                if (!ConnectFailures.mayBePortInUse(e) || attempt == CLAIM_ATTEMPTS) {
                     throw e;
                 }
                 LockSupport.parkNanos(CLAIM_PAUSE_NANOS);

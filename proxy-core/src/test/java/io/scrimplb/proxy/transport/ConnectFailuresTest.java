@@ -44,7 +44,8 @@ class ConnectFailuresTest {
     void errorsOfTheJdkAreRecognizedByTheirType() {
         assertThat(Result.of(new ConnectException("Verbindungsaufbau abgelehnt")))
                 .isEqualTo(Result.REFUSED);
-        assertThat(ConnectFailures.isPortInUse(new BindException("Fehler"))).isTrue();
+        assertThat(ConnectFailures.mayBePortInUse(new BindException("Fehler"))).isTrue();
+        assertThat(ConnectFailures.isPortInUse(new BindException("Fehler"))).isFalse();
         assertThat(ConnectFailures.noLocalPort(new IOException(new BindException("Fehler"))))
                 .isTrue();
     }
@@ -75,6 +76,7 @@ class ConnectFailuresTest {
             try (ServerSocket taken = new ServerSocket(0)) {
                 Throwable inUse = catchThrowable(() -> new ServerSocket(taken.getLocalPort()).close());
                 assertThat(inUse).hasMessageContaining("Adresse");
+                assertThat(ConnectFailures.isPortInUse(inUse)).isTrue();
                 assertThat(ConnectFailures.isDenied(inUse)).isFalse();
             }
             assertThat(ConnectFailures.isDenied(new BindException("Keine Berechtigung")))

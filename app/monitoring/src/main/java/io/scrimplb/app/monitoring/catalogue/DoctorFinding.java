@@ -25,7 +25,7 @@ public enum DoctorFinding implements ProblemCode {
     CONFIGURATION_DEFAULT(passed("configuration", "There is no configuration file, so the defaults apply.")),
     CONFIGURATION_ERROR(error("configuration", "The configuration has an error", "{error}.", "")),
     CONFIGURATION_WARNING(warning("configuration", "The configuration needs attention", "{warning}.", "")),
-    SINGLE_MACHINE(passed("machines", "Scrimp runs on this machine only.")),
+    SINGLE_MACHINE(passed("machines", "No other machine is connected.")),
     CLUSTER_MEMBERS(passed("cluster", "The cluster has {balancers} and {backends}.")),
     BACKEND_JOINED(passed("machines", "This backend has joined {balancers}.")),
     BACKEND_NOT_JOINED(error(
@@ -39,6 +39,11 @@ public enum DoctorFinding implements ProblemCode {
             "Port {port} is not available",
             "The port is needed for {purpose}, but is in use by {program}.",
             "Stop that program, or choose another port.")),
+    PORT_UNUSABLE(error(
+            "ports",
+            "Port {port} is not available",
+            "The port is needed for {purpose}, but cannot be bound: {error}.",
+            "Remove the cause, or choose another port.")),
     PORT_PRIVILEGED(error(
             "ports",
             "Port {port} is not available",

@@ -133,13 +133,14 @@ public final class OfflineChecks {
             }
             return Optional.empty();
         } catch (IOException e) {
-            return Optional.of(
-                    ConnectFailures.isDenied(e)
-                            ? DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number())
-                            : DoctorFinding.PORT_OCCUPIED.of(
-                                    port,
-                                    purpose,
-                                    PortOwner.of(port.number(), port.udp()).orElse("another program")));
+            if (ConnectFailures.isDenied(e)) {
+                return Optional.of(DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number()));
+            }
+            if (ConnectFailures.isPortInUse(e)) {
+                String owner = PortOwner.of(port.number(), port.udp()).orElse("another program");
+                return Optional.of(DoctorFinding.PORT_OCCUPIED.of(port, purpose, owner));
+            }
+            return Optional.of(DoctorFinding.PORT_UNUSABLE.of(port, purpose, String.valueOf(e.getMessage())));
         }
     }
 }
