@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
  * timeout instead.) The client earns credit for each byte and steadily loses credit while the proxy waits for it. It is
  * too slow when the credit runs out.
  *
- * <p>A client that resumes after a long pause starts without debt, because its first packets may be small. It must then
- * earn the full credit before another pause is forgiven. Otherwise a few bytes after each pause would be enough to
- * keep a transfer open.
+ * <p>A client that resumes after a pause has its debt forgiven and gets some credit, because its first packets may be
+ * small. This happens only a few times until the client has earned the full credit again. Otherwise a few bytes after
+ * each pause would be enough to keep a transfer open.
  *
  * <p>Times are {@link System#nanoTime()} values. Not thread-safe.
  */
@@ -22,14 +22,17 @@ public final class MinimumRate {
      */
     private static final long LONGEST_STEP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
-    /** Tracks the one long pause for which a client is not charged. */
-    private enum FreePause {
-        AVAILABLE,
-        RUNNING,
-        USED
-    }
+    /** The shortest time without progress that counts as a pause. */
+    private static final long MIN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    private FreePause freePause = FreePause.AVAILABLE;
+    /** How many pauses in a row are forgiven if the client never catches up between them. */
+    private static final int MAX_FORGIVEN_PAUSES = 3;
+
+    /** The fraction of the full credit with which a client resumes after a forgiven pause. */
+    private static final double RESUME_FRACTION = 0.25;
+
+    private int forgivenPauses;
+    private long pausedNanos;
     private double credit;
     private long sinceNanos;
     private long seenBytes;
@@ -38,6 +41,7 @@ public final class MinimumRate {
     /** Restores the full credit for a new exchange. */
     public void restart() {
         credit = Double.MAX_VALUE;
+        pausedNanos = 0;
         waiting = false;
     }
 
@@ -63,14 +67,22 @@ public final class MinimumRate {
         waiting = true;
 
         double full = perSecond * (graceNanos / NANOS_PER_SECOND);
-        credit = Math.min(credit, full) + moved - perSecond * (passedNanos / NANOS_PER_SECOND);
         if (credit >= full) {
-            freePause = FreePause.AVAILABLE;
-        } else if (freePause == FreePause.RUNNING || (freePause == FreePause.AVAILABLE && moved == 0 && credit < 0)) {
-            credit = Math.max(credit, 0);
-            freePause = moved == 0 ? FreePause.RUNNING : FreePause.USED;
+            credit = full;
+            forgivenPauses = 0;
         }
-        credit = Math.max(credit, -full);
-        return moved > 0 && credit < 0;
+        credit -= perSecond * (passedNanos / NANOS_PER_SECOND);
+        if (moved == 0) {
+            pausedNanos += passedNanos;
+            return false;
+        }
+        double resumeCredit = full * RESUME_FRACTION;
+        if (pausedNanos >= MIN_PAUSE_NANOS && credit < resumeCredit && forgivenPauses < MAX_FORGIVEN_PAUSES) {
+            credit = resumeCredit;
+            forgivenPauses++;
+        }
+        pausedNanos = 0;
+        credit += moved;
+        return credit < 0;
     }
 }

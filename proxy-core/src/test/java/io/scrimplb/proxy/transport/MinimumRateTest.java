@@ -49,8 +49,8 @@ final class MinimumRateTest {
 
     @Test
     void smallBurstsBetweenPausesAreTooSlow() {
-        assertThat(tooSlowAfter(second -> second / 50 * 30)).isEqualTo(100);
-        assertThat(tooSlowAfter(second -> second / 5 * 100)).isBetween(30L, 50L);
+        assertThat(tooSlowAfter(second -> second / 50 * 30)).isEqualTo(200);
+        assertThat(tooSlowAfter(second -> second / 5 * 100)).isBetween(30L, 60L);
     }
 
     @Test
@@ -59,6 +59,13 @@ final class MinimumRateTest {
                 second -> (second / 600 * 300 + Math.max(0, second % 600 - 299)) * 150;
 
         assertThat(tooSlowAfter(pausesForHalfOfTheTime)).isEqualTo(-1);
+    }
+
+    @Test
+    void aClientMayResumeOnlyBrieflyBetweenTwoLongPauses() {
+        LongUnaryOperator resumesAt40And90 = second -> (second < 40 ? 0 : 500) + Math.max(0, second - 89) * 500;
+
+        assertThat(tooSlowAfter(resumesAt40And90)).isEqualTo(-1);
     }
 
     @Test
