@@ -61,6 +61,9 @@ class DeployIT {
     private final int[] listen = {Ports.listen(), Ports.listen()};
     private final List<Load> loads = new ArrayList<>();
 
+    /** Stands in for port 80. A replacement would fail if a parallel test took that port at the wrong moment. */
+    private final int defaultPort = Ports.listen();
+
     /** The applications that run, by port. */
     private final Map<Integer, TestEndpoint> running = new ConcurrentHashMap<>();
 
@@ -421,9 +424,7 @@ class DeployIT {
         Load load = rig.closing(new Load(listen[0], own.host(), "/load", REQUESTS_PER_SECOND, false));
 
         if (role.equals("lb")) {
-            rig.scrimp("lb", "--replace", "-c", balancerFile.toString())
-                    .environment("STATE_DIRECTORY", balancerFile + ".state")
-                    .start();
+            replacement(balancerFile).start();
             balancer.awaitExit();
         } else {
             backend.term();
@@ -571,11 +572,15 @@ class DeployIT {
     }
 
     private Rig.Launch launch(String role, Path file) {
-        return rig.scrimp(role, "-c", file.toString()).environment("STATE_DIRECTORY", file + ".state");
+        return rig.scrimp(role, "-c", file.toString())
+                .property(ListenDefaults.HTTP_PORT_PROPERTY, defaultPort)
+                .environment("STATE_DIRECTORY", file + ".state");
     }
 
     private Rig.Launch replacement(Path file) {
-        return rig.scrimp("lb", "--replace", "-c", file.toString()).environment("STATE_DIRECTORY", file + ".state");
+        return rig.scrimp("lb", "--replace", "-c", file.toString())
+                .property(ListenDefaults.HTTP_PORT_PROPERTY, defaultPort)
+                .environment("STATE_DIRECTORY", file + ".state");
     }
 
     private Scrimp deploy(Hosted application, String... arguments) throws IOException {
