@@ -170,7 +170,7 @@ final class LoadBalancerSchema {
                     Key.of(
                                     "data-rate-grace",
                                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                                    "Time over which min-data-rate is measured. Up to three longer pauses in a row are forgiven.")
+                                    "Time over which min-data-rate is measured. Up to three pauses in a row do not count against the rate.")
                             .defaultsTo("30s"),
                     TimeoutSchema.CONNECT,
                     TimeoutSchema.FIRST_BYTE,
