@@ -7,6 +7,7 @@ import java.net.BindException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.PortUnreachableException;
+import java.net.SocketException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,13 @@ public final class ConnectFailures {
      * native transport for this. The {@code scrimp} launcher turns translation off.
      */
     private static final boolean USES_TRANSLATIONS = mayBeTranslated() && Epoll.isAvailable();
+
+    /**
+     * Whether the JDK's messages may be in a language that cannot be looked up. The lookup needs the native transport,
+     * which decodes the C library's texts as UTF-8.
+     */
+    private static final boolean UNKNOWN_LANGUAGE =
+            mayBeTranslated() && !(USES_TRANSLATIONS && "UTF-8".equals(System.getProperty("native.encoding")));
 
     private static final int EPERM = 1;
     private static final int EAGAIN = 11;
@@ -50,7 +58,10 @@ public final class ConnectFailures {
 
     private ConnectFailures() {}
 
-    /** Initializes this class, which may load a library. That must not wait until the process has run out of files. */
+    /**
+     * Initializes this class at startup. Initialization may load a library, which would fail later if the process had
+     * run out of file descriptors.
+     */
     static void initialize() {}
 
     /** Returns a short description of a connection failure, such as "connection refused". */
@@ -86,9 +97,16 @@ public final class ConnectFailures {
                 || is(cause, EHOSTUNREACH, "no route to host");
     }
 
-    /** Returns whether connecting to a Unix socket failed only because the server's backlog is full. */
+    /**
+     * Returns whether connecting to a Unix socket failed only because the server's backlog is full.
+     *
+     * <p>If the message cannot be interpreted, a plain {@link SocketException} counts as a full backlog, because the
+     * JDK uses subclasses for a refusal and for denied access. The caller must report a missing socket file with
+     * another type too.
+     */
     public static boolean isBacklogFull(Throwable cause) {
-        return is(cause, EAGAIN, "temporarily unavailable");
+        return is(cause, EAGAIN, "temporarily unavailable")
+                || (UNKNOWN_LANGUAGE && cause.getClass() == SocketException.class);
     }
 
     /** Returns whether binding is known to have failed because the port is taken. */

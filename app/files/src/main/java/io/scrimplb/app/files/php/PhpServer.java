@@ -218,7 +218,8 @@ public final class PhpServer {
                 ? new HostPort(host.getHostString(), host.getPort()).toString()
                 : "unix:" + address;
         boolean timedOut = cause instanceof ConnectTimeoutException || cause instanceof SocketTimeoutException;
-        stopped = !ConnectFailures.isBacklogFull(cause) && !timedOut;
+        boolean busy = address instanceof UnixDomainSocketAddress && ConnectFailures.isBacklogFull(cause);
+        stopped = !busy && !timedOut;
         ofConnection.set(FilesProblem.PHP_UNREACHABLE.of(shown, IoErrorText.text(cause)));
     }
 

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
@@ -77,6 +78,9 @@ public final class UnixSockets {
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
+        if (real.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
+            throw new FileSystemException(null, null, "the path is longer than " + MAX_PATH_BYTES + " bytes");
+        }
         Channel channel = api == SocketApi.EPOLL ? connectWithEpoll(real) : connectWithNio(real);
         try {
             if (!real.equals(base)) {
@@ -90,9 +94,6 @@ public final class UnixSockets {
     }
 
     private static Channel connectWithEpoll(Path path) throws IOException {
-        if (path.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
-            throw new FileSystemException(null, null, "the path is longer than " + MAX_PATH_BYTES + " bytes");
-        }
         Socket socket;
         try {
             socket = Socket.newSocketDomain();
@@ -120,7 +121,9 @@ public final class UnixSockets {
             return new NioDomainSocketChannel(channel);
         } catch (IOException e) {
             channel.close();
-            throw e;
+            // The JDK uses the same exception type for a missing file and for a full backlog.
+            boolean missing = e.getClass() == SocketException.class && !Files.exists(path);
+            throw missing ? new NoSuchFileException(path.toString()) : e;
         }
     }
 

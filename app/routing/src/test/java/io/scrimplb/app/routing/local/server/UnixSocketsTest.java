@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,22 +105,30 @@ final class UnixSocketsTest {
     }
 
     /** The messages are German only if the translations of the C library are installed. */
-    @Test
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
     @EnabledOnOs(OS.LINUX)
-    void aFullBacklogIsRecognizedInAnyLanguage() throws Exception {
-        Path socket = directory.resolve("s");
+    void aFullBacklogIsRecognizedInAnyLanguage(boolean withoutNativeLibrary) throws Exception {
+        Path socket = directory.resolve("full");
+        Path closed = directory.resolve("closed");
+        try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            server.bind(UnixDomainSocketAddress.of(closed));
+        }
         try (ServerSocketChannel server = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             server.bind(UnixDomainSocketAddress.of(socket), 1);
             ProcessBuilder client = new ProcessBuilder(
                     Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                     "-cp",
                     System.getProperty("java.class.path"),
+                    "-Dio.netty.transport.noNative=" + withoutNativeLibrary,
                     BacklogFiller.class.getName(),
-                    socket.toString());
+                    socket.toString(),
+                    closed.toString(),
+                    directory.resolve("missing").toString());
             client.environment().putAll(Map.of("LANGUAGE", "de", "LC_ALL", "C.UTF-8"));
 
             assertThat(client.redirectErrorStream(true).start().inputReader().lines())
-                    .contains("busy: true");
+                    .contains("full is busy: true", "closed is busy: false", "missing is busy: false");
         }
     }
 
@@ -129,14 +136,20 @@ final class UnixSocketsTest {
         private BacklogFiller() {}
 
         public static void main(String[] arguments) {
+            for (String socket : arguments) {
+                connectUntilFailure(Path.of(socket));
+            }
+        }
+
+        private static void connectUntilFailure(Path socket) {
             try {
                 for (int i = 0; i < ATTEMPTS; i++) {
-                    UnixSockets.connect(Path.of(arguments[0]), AllowedDirs.ANY, SocketApi.NIO)
+                    UnixSockets.connect(socket, AllowedDirs.ANY, SocketApi.NIO)
                             .unsafe()
                             .closeForcibly();
                 }
             } catch (IOException e) {
-                System.out.println("busy: " + ConnectFailures.isBacklogFull(e));
+                System.out.println(socket.getFileName() + " is busy: " + ConnectFailures.isBacklogFull(e));
             }
         }
     }
