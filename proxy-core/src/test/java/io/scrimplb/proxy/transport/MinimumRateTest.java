@@ -54,6 +54,29 @@ final class MinimumRateTest {
     }
 
     @Test
+    void burstsBelowATenthOfTheRateAreTooSlowIfNoPauseExceedsAMinute() {
+        for (int pauseSeconds = 2; pauseSeconds <= 60; pauseSeconds++) {
+            for (int pauses = 1; pauses <= 6; pauses++) {
+                assertThat(tooSlowAfter(bursts(9, pauses, pauseSeconds)))
+                        .as("%d pauses of %d s", pauses, pauseSeconds)
+                        .isPositive();
+            }
+        }
+    }
+
+    @Test
+    void aClientThatHasCaughtUpMayPauseThreeTimesAgain() {
+        assertThat(tooSlowAfter(bursts(14, 3, 58))).isEqualTo(-1);
+    }
+
+    /** Returns a client that sends one byte after each pause, and a burst after each series of pauses. */
+    private static LongUnaryOperator bursts(int averagePerSecond, int pauses, long pauseSeconds) {
+        long cycleSeconds = pauses * pauseSeconds;
+        long burstBytes = averagePerSecond * cycleSeconds - pauses;
+        return second -> second / pauseSeconds + second / cycleSeconds * burstBytes;
+    }
+
+    @Test
     void aClientMayResumeSlowlyAfterEachLongPause() {
         LongUnaryOperator pausesForHalfOfTheTime =
                 second -> (second / 600 * 300 + Math.max(0, second % 600 - 299)) * 150;
