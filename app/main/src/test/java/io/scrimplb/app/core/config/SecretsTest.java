@@ -149,8 +149,9 @@ class SecretsTest {
                 .asString()
                 .startsWith("environment SCRIMP_CLUSTER_SECRET cluster-secret: it contains a typing error")
                 .doesNotContain(slip);
+        String wrongEnd = TOKEN.reveal().endsWith("_") ? "A" : "_";
         assertThat(backend()
-                        .with("SCRIMP_JOIN_TOKEN", TOKEN.reveal().replaceFirst(".$", "_"))
+                        .with("SCRIMP_JOIN_TOKEN", TOKEN.reveal().replaceFirst(".$", wrongEnd))
                         .problems())
                 .singleElement()
                 .asString()
