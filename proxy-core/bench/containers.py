@@ -14,8 +14,11 @@ from failure import Failure
 from process import Process
 
 # At SIGTERM, the server stops listening and finishes its requests, as the guide for Docker requires.
+# A response is finished once it has been acknowledged, because Docker discards unsent data with the container's network.
+# Its socket is then in the state FIN_WAIT2 (05) or TIME_WAIT (06).
 _SERVER = """
-trap 'kill $!; while /busybox ps | /busybox grep -q "[0-9] /busybox [h]ttpd"; do /busybox sleep 0.2; done; exit' TERM
+busy() { /busybox grep -Eqs ':[0-9A-F]{4} 0[^56] ' /proc/net/tcp /proc/net/tcp6; }
+trap 'kill $!; while busy; do /busybox sleep 0.2; done; exit' TERM
 /busybox httpd -f -h /www & wait
 """
 # The engine must neither read nor change the files of a Docker that is installed on this machine.
