@@ -177,6 +177,9 @@ public final class Dialer implements LocalEndpoint.Finder {
                 failed.accept(cause);
             } else if (through == null) {
                 Channel socket = connecting.channel();
+                // A host or container can vanish without closing its connections. Without probes, we would wait for
+                // the rest of its response until the idle timeout expires.
+                TcpKeepAlive.PATIENT.enable(socket);
                 open.put(socket, dial.endpoint());
                 socket.closeFuture().addListener(closed -> open.remove(socket));
             }

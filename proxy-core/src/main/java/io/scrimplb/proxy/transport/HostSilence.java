@@ -56,8 +56,8 @@ public enum HostSilence {
     private static final int CLIENT_OUTAGE_MILLIS = 45_000;
 
     /**
-     * Queries the kernel about a connection, which takes at least two system calls. The first call enables keepalive
-     * probes. Must be called on the connection's event loop.
+     * Queries the kernel about a connection, which takes at least two system calls. From the first call on, the kernel
+     * sends a keepalive probe every second. Must be called on the connection's event loop.
      */
     public static HostSilence of(Channel connection) {
         try {

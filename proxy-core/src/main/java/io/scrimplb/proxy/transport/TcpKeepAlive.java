@@ -17,10 +17,16 @@ import org.slf4j.LoggerFactory;
  */
 public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) {
     /**
-     * The default settings, which detect a dead peer after 45 s: 15 s of idleness, then six unanswered probes at
+     * Detects a dead peer after 45 s: 15 s of idleness, then six unanswered probes at
      * intervals of 5 s.
      */
     public static final TcpKeepAlive USUAL = new TcpKeepAlive(15, 5, 6);
+
+    /**
+     * Detects a dead peer after 150 s, so that an idle session such as SSH survives a network outage of two minutes. If
+     * a new container has taken over the peer's address, it resets the connection at the first probe, after 15 s.
+     */
+    static final TcpKeepAlive PATIENT = new TcpKeepAlive(15, 15, 9);
 
     private static final Logger log = LoggerFactory.getLogger(TcpKeepAlive.class);
 
