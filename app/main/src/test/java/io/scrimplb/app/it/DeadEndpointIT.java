@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two applications pause in the middle of their responses. The host of one then vanishes without closing its
+ * Applications on two hosts pause in the middle of their responses. One host then vanishes without closing its
  * connections, as a container does when it is removed with unsent data.
  */
 @Tag(Part.NETWORK)
@@ -27,6 +27,7 @@ class DeadEndpointIT {
                 - {name: live-tcp, listen-port: 8081, addresses: '%1$s:80', protocol: tcp}
                 - {name: dead-http, listen-port: 8082, addresses: '%2$s:80'}
                 - {name: dead-tcp, listen-port: 8083, addresses: '%2$s:80', protocol: tcp}
+                - {name: dead-h2c, listen-port: 8084, addresses: '%2$s:81', protocol: h2c}
             """;
 
     /** Sends the first half of each response at once, and the second half when its standard input is closed. */
@@ -45,6 +46,13 @@ class DeadEndpointIT {
             server.serve_forever()
             """;
 
+    /** Begins each response and never finishes it. */
+    private static final String HTTP2_APPLICATION = """
+            require("http2")
+                .createServer((request, response) => response.write("first "))
+                .listen(81, "0.0.0.0", () => console.log("listening"));
+            """;
+
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -57,22 +65,32 @@ class DeadEndpointIT {
     void clientsOfADeadHostGetAnErrorWhileThoseOfASilentApplicationKeepWaiting() throws Exception {
         Rig.find("python3", "python3");
         Rig.find("curl", "curl");
+        Rig.find("node", "nodejs");
         fabric = rig.closing(Fabric.createOrSkip());
         fabric.host("lb", 1);
         fabric.host("live", 2);
         fabric.host("dead", 3);
         Process silent = startAndAwaitOutput("live", "python3", "-c", APPLICATION);
         startAndAwaitOutput("dead", "python3", "-c", APPLICATION);
+        startAndAwaitOutput("dead", "node", "-e", HTTP2_APPLICATION);
         Path config =
                 Files.writeString(directory.resolve("lb.yaml"), CONFIG.formatted(fabric.address(2), fabric.address(3)));
         rig.scrimp("lb", "-c", config.toString()).under(fabric.on("lb")).start().awaitLog("load balancer ready");
         List<Process> live = List.of(download(8080), download(8081));
         List<Process> dead = List.of(download(8082), download(8083));
+        Process deadHttp2 = download(8084);
 
         fabric.isolate("dead");
 
-        Duration noticed = Waiting.until(
-                "a download ends", Duration.ofMinutes(3), () -> !dead.stream().allMatch(Process::isAlive));
+        Duration noticedWithHttp2 =
+                Waiting.until("the HTTP/2 download ends", Duration.ofSeconds(75), () -> !deadHttp2.isAlive());
+        assertThat(noticedWithHttp2).isGreaterThan(Duration.ofSeconds(30));
+        assertThat(deadHttp2.exitValue()).isNotZero();
+
+        Duration noticed = noticedWithHttp2.plus(Waiting.until(
+                "another download ends",
+                Duration.ofMinutes(3).minus(noticedWithHttp2),
+                () -> !dead.stream().allMatch(Process::isAlive)));
         assertThat(noticed).as("a short outage is tolerated").isGreaterThan(Duration.ofMinutes(2));
         Waiting.until("both downloads end", () -> dead.stream().noneMatch(Process::isAlive));
         assertThat(dead).extracting(Process::exitValue).doesNotContain(0);
