@@ -1,11 +1,9 @@
 package io.scrimplb.app.core.process;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * Compares what the program does with a text file in {@code src/test/resources/recordings}. With {@code
@@ -31,13 +29,6 @@ public final class Recording {
             throw new AssertionError(file + " has changed (- recorded, + now). If that is intended, run this test with"
                     + " -Dscrimp.write-recordings.\n" + difference(recorded, actual));
         }
-    }
-
-    /** Eight hexadecimal digits that stand for a text that is too long to record. */
-    public static String digest(String text) {
-        return UUID.nameUUIDFromBytes(text.getBytes(StandardCharsets.UTF_8))
-                .toString()
-                .substring(0, 8);
     }
 
     /** The first lines that are not in the longest common subsequence, each below the heading of its case. */

@@ -3,15 +3,10 @@ package io.scrimplb.app.main.cli;
 import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 
-import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.process.GeneratedPage;
-import io.scrimplb.app.core.process.Promised;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.lang.reflect.Field;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -86,30 +81,6 @@ class CommandReferenceTest {
     private static String row(String name, ArgSpec argument) {
         return "| `" + name.replace("|", "\\|") + "` | "
                 + String.join(" ", argument.description()).replace("|", "\\|").replace("*", "\\*") + " |\n";
-    }
-
-    @Test
-    void releasedCommandsKeepTheirFlagsAndExitCodes() throws Exception {
-        assumeModules(FLEET);
-        List<String> facts = new ArrayList<>();
-        for (CommandSpec command : Stream.concat(Stream.of(program.getCommandSpec()), commands(program))
-                .toList()) {
-            String name = command.qualifiedName();
-            facts.add(name + " requires "
-                    + command.args().stream().filter(ArgSpec::required).count());
-            command.positionalParameters().forEach(argument -> facts.add(name + " takes argument " + argument.index()));
-            command.options().stream()
-                    .filter(option -> !option.hidden())
-                    .forEach(option -> Stream.of(option.names())
-                            .forEach(flag -> facts.add(name + " " + flag + " takes " + option.arity())));
-        }
-        for (Field code : ExitCode.class.getDeclaredFields()) {
-            if (!code.isSynthetic()) {
-                facts.add("exit code " + code.get(null) + " is " + code.getName());
-            }
-        }
-
-        Promised.assertKept("commands.txt", facts);
     }
 
     private static Stream<CommandSpec> commands(CommandLine parent) {

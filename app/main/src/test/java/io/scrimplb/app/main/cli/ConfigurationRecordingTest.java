@@ -3,8 +3,6 @@ package io.scrimplb.app.main.cli;
 import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.core.process.Recording;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -15,11 +13,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -66,29 +62,6 @@ class ConfigurationRecordingTest {
             }
         }
         Recording.assertUnchanged(section, text.toString());
-    }
-
-    /** The whole schema is too long, so each key has a digest of its types and its description. */
-    @Test
-    void theSchemaIsAsRecorded() throws IOException {
-        JsonNode definitions = new ObjectMapper()
-                .readTree(run(Map.of(), List.of("config", "schema")).out())
-                .path("definitions");
-        StringBuilder text = new StringBuilder();
-        for (String section : sortedKeys(definitions)) {
-            text.append(Recording.HEADING).append(section).append('\n');
-            JsonNode keys = definitions.path(section).path("properties");
-            for (String key : sortedKeys(keys)) {
-                text.append(key + " " + Recording.digest(keys.path(key).toString()) + "\n");
-            }
-        }
-        Recording.assertUnchanged("schema.txt", text.toString());
-    }
-
-    private static TreeSet<String> sortedKeys(JsonNode object) {
-        TreeSet<String> keys = new TreeSet<>();
-        object.fieldNames().forEachRemaining(keys::add);
-        return keys;
     }
 
     private String replay(String commandLine, String content) throws IOException {

@@ -1,8 +1,6 @@
 package io.scrimplb.app.main.runtime;
 
 import io.scrimplb.app.core.process.GeneratedPage;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -56,17 +54,6 @@ final class MetricsPage {
         StringBuilder text = new StringBuilder(HEAD);
         page.types.keySet().forEach(name -> page.row(name, text));
         return text.toString();
-    }
-
-    /** What a query relies on. */
-    static List<String> facts(String scrape) {
-        MetricsPage page = new MetricsPage();
-        scrape.lines().forEach(page::read);
-        List<String> facts = new ArrayList<>();
-        page.types.forEach((name, type) -> facts.add(name + " is a " + type));
-        page.labels.forEach((name, all) -> all.forEach((label, values) -> values.forEach(
-                value -> facts.add(name + " has " + label + (FEW_VALUES.contains(label) ? "=" + value : "")))));
-        return facts;
     }
 
     private void read(String line) {

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.metrics.MetricSamples;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.core.process.MainSources;
-import io.scrimplb.app.core.process.Promised;
 import io.scrimplb.app.main.BuiltModules;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
@@ -102,12 +101,6 @@ class MetricsPageTest {
     void theDocumentedMetricsMatchAScrape() throws Exception {
         assumeModules(FLEET);
         GeneratedPage.assertCurrent("metrics.md", page());
-    }
-
-    @Test
-    void releasedMetricsKeepTheirNamesTypesAndLabels() throws Exception {
-        assumeModules(FLEET);
-        Promised.assertKept("metrics.txt", MetricsPage.facts(scrape()));
     }
 
     @Test

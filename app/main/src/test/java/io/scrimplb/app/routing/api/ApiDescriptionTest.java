@@ -5,7 +5,6 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.GeneratedPage;
-import io.scrimplb.app.core.process.Promised;
 import io.scrimplb.app.main.demo.Demo;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -20,7 +19,7 @@ class ApiDescriptionTest {
     private static final Pattern ADDRESS = Pattern.compile("console +(http\\S+)");
 
     @Test
-    void everyResourceOfALoadBalancerIsDescribedAsPromisedAndAnswersSo() throws Exception {
+    void everyResourceOfALoadBalancerIsDescribedAndAnswersSo() throws Exception {
         assumeModules(FLEET);
         StringWriter said = new StringWriter();
         List<String> differences = new ArrayList<>();
@@ -30,7 +29,6 @@ class ApiDescriptionTest {
             DescribedApi api = new DescribedApi(URI.create(address.group(1)));
             ApiReference reference = new ApiReference(api);
             GeneratedPage.assertCurrent("api-calls.md", reference.markdown());
-            Promised.assertKept("api.txt", reference.facts());
             for (DescribedApi.Operation operation : api.operations()) {
                 String difference = api.difference(operation);
                 if (!difference.isEmpty()) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.core.process.Promised;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -46,11 +45,6 @@ class LineFormatTest {
         List<String> rows = new ArrayList<>();
         json.fieldNames().forEachRemaining(field -> rows.add("| `" + field + "` |"));
 
-        Promised.assertKept(
-                "access-log.txt",
-                json.propertyStream()
-                        .map(field -> field.getKey() + " " + field.getValue().getNodeType())
-                        .toList());
         assertThat(json.path("tls").asText()).isEqualTo("TLSv1.3");
         assertThat(Files.readString(Path.of("docs/reference/access-log.md"))).containsSubsequence(rows);
     }

@@ -21,7 +21,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The OpenAPI description of all roles: as a page, and as the facts that a client relies on. */
+/** The OpenAPI description of all roles, as a page. */
 final class ApiReference {
     private static final String JSON = "/content/application~1json/schema";
 
@@ -173,49 +173,6 @@ final class ApiReference {
 
     private static String sentence(JsonNode text) {
         return text.isMissingNode() ? "" : text.asText().replaceAll("\\.$", "") + ". ";
-    }
-
-    /** A further required parameter or field of a request changes a fact, too. */
-    List<String> facts() {
-        List<String> facts = new ArrayList<>();
-        for (Call call : calls) {
-            facts.add(call.name() + " is for " + call.role());
-            facts.add(call.name() + " requires "
-                    + call.parameters().stream()
-                            .filter(one -> one.path("required").asBoolean())
-                            .map(one -> one.path("name").asText())
-                            .sorted()
-                            .toList());
-            call.parameters()
-                    .forEach(one -> facts(call.name() + " ?" + one.path("name").asText(), one.path("schema"), facts));
-            JsonNode body =
-                    resolved(resolved(call.description().path("requestBody")).at(JSON));
-            facts.add(call.name() + " body requires " + required(body));
-            facts(call.name() + " body", body, facts);
-            call.description().path("responses").forEachEntry((status, response) -> {
-                // 202 has the fields of 200.
-                if (!status.equals("202")) {
-                    facts(call.name() + " " + status, resolved(response).at(JSON), facts);
-                }
-            });
-        }
-        return facts;
-    }
-
-    private void facts(String path, JsonNode written, List<String> facts) {
-        JsonNode schema = resolved(written);
-        List<String> values =
-                texts(schema.path(schema.has("enum") ? "enum" : "type")).toList();
-        if (!schema.has("properties") && !schema.has("items")) {
-            values.forEach(value -> facts.add(path + " " + value));
-        }
-        schema.path("allOf").forEach(part -> facts(path, part, facts));
-        schema.path("properties").forEachEntry((name, field) -> facts(path + "." + name, field, facts));
-        for (String element : List.of("items", "additionalProperties")) {
-            if (schema.has(element)) {
-                facts(path + (element.equals("items") ? "[]" : ".*"), schema.get(element), facts);
-            }
-        }
     }
 
     private static List<String> required(JsonNode schema) {
