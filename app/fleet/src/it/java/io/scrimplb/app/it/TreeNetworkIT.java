@@ -233,7 +233,7 @@ class TreeNetworkIT {
     }
 
     private int endpoints(int host, String application) throws Exception {
-        String status = fabric.output("h" + host, "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status");
+        String status = fabric.api("h" + host, "/api/v1/status");
         // The applications of a child with a token have qualified names.
         JsonNode read =
                 new ObjectMapper().readTree(status.replace(application + "@" + application + ".test", application));

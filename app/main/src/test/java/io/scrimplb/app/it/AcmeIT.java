@@ -228,6 +228,6 @@ class AcmeIT {
     }
 
     private JsonNode status(String host) throws Exception {
-        return JSON.readTree(curl(host, "http://127.0.0.1:9494/api/v1/status"));
+        return JSON.readTree(fabric.api(host, "/api/v1/status"));
     }
 }

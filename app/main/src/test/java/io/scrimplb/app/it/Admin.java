@@ -1,16 +1,29 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.core.admin.AdminSocket;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.StandardProtocolFamily;
+import java.net.URLDecoder;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Asks the admin address of a process on this machine. */
+/** Asks the admin address of a process on this machine. Like a command, it repeats a refused request at the Unix socket. */
 final class Admin {
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final String SOCKET_HEADER = "scrimp-socket";
 
     private final int port;
 
@@ -38,7 +51,35 @@ final class Admin {
     }
 
     HttpClientConnection.Reply get(String path) throws IOException {
+        HttpClientConnection.Reply reply = getAnonymously(path);
+        if (!reply.headers().containsKey(SOCKET_HEADER)) {
+            return reply;
+        }
+        return assertTimeoutPreemptively(PATIENCE, () -> {
+            try (InputStream response = getAtSocket(reply, path, "*/*")) {
+                return HttpClientConnection.receive(response);
+            }
+        });
+    }
+
+    HttpClientConnection.Reply getAnonymously(String path) throws IOException {
         return HttpClientConnection.get(port, "127.0.0.1:" + port, path);
+    }
+
+    /** Opens the stream of events, and returns the raw response. */
+    InputStream events() throws IOException {
+        String path = "/api/v1/events";
+        return getAtSocket(getAnonymously(path), path, "text/event-stream");
+    }
+
+    private static InputStream getAtSocket(HttpClientConnection.Reply refusal, String path, String accept)
+            throws IOException {
+        Path socket = Path.of(URLDecoder.decode(refusal.headers().get(SOCKET_HEADER), StandardCharsets.UTF_8));
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
+        AdminSocket.withShortPath(socket, shortPath -> channel.connect(UnixDomainSocketAddress.of(shortPath)));
+        channel.write(
+                StandardCharsets.ISO_8859_1.encode("GET " + path + " HTTP/1.1\r\nAccept: " + accept + "\r\n\r\n"));
+        return new BufferedInputStream(Channels.newInputStream(channel));
     }
 
     /** Addresses of an application's endpoints, those of suspected members included. */

@@ -114,7 +114,7 @@ class AdminAddressIT {
     }
 
     @Test
-    void noAdminAddressOnTheMachineBecomesAnEndpoint() throws Exception {
+    void noApplicationExposesAnAdminApiOfTheMachine() throws Exception {
         Site site = new Site(rig, directory);
         String secret = ClusterSecret.generate().reveal();
         Admin admin = new Admin(Ports.any());
@@ -148,7 +148,7 @@ class AdminAddressIT {
         assertThat(ports).allSatisfy(port -> assertThat(ask(port)).doesNotStartWith("HTTP/1.1 200"));
         assertThat(admin.status().path("problems"))
                 .filteredOn(problem -> problem.findValuesAsText("code").contains("endpoint-is-admin-address"))
-                .hasSize(4)
+                .hasSize(2)
                 .allSatisfy(problem -> {
                     assertThat(problem.path("message").asText()).contains("it is an admin address");
                     assertThat(problem.path("hint").asText()).contains("change admin-address");

@@ -100,8 +100,7 @@ class AnywhereIT {
     }
 
     private JsonNode status(String host, int port) throws Exception {
-        return new ObjectMapper()
-                .readTree(fabric.output(host, "curl", "-s", "-m", "10", "127.0.0.1:" + port + "/api/v1/status"));
+        return new ObjectMapper().readTree(fabric.api(host, port, "/api/v1/status"));
     }
 
     private void awaitCalm(int members, List<String> loadBalancers, List<String> backends) {
@@ -168,8 +167,7 @@ class AnywhereIT {
                 Stream.concat(backends.stream(), Stream.of(first, second)).toList()) {
             assertThat(process.report()).doesNotContain("does not answer at", "does not respond at", "is broken");
         }
-        assertThat(fabric.output("home1", "curl", "-s", "-m", "20", "127.0.0.1:9495/api/v1/doctor"))
-                .contains("Connections are accepted by home1");
+        assertThat(fabric.api("home1", 9495, "/api/v1/doctor")).contains("Connections are accepted by home1");
     }
 
     @Test

@@ -406,7 +406,8 @@ class ChaosIT {
 
     private int fit(String host) throws Exception {
         int fit = 0;
-        for (JsonNode application : JSON.readTree(ask(host, "/api/v1/status")).path("applications")) {
+        for (JsonNode application :
+                JSON.readTree(fabric.api(host, "/api/v1/status")).path("applications")) {
             for (JsonNode endpoint : application.path("endpoints")) {
                 fit += endpoint.path("conditions").isEmpty() ? 1 : 0;
             }

@@ -148,7 +148,7 @@ class ClusterIT {
     }
 
     private JsonNode status(String balancer) throws Exception {
-        return JSON.readTree(fabric.output(balancer, "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status"));
+        return JSON.readTree(fabric.api(balancer, "/api/v1/status"));
     }
 
     private Set<String> members(String balancer) throws Exception {

@@ -73,8 +73,7 @@ class CommandsIT {
         two.awaitLog("application shop: routed");
         Waiting.until(
                 "the first load balancer knows that one is down",
-                () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("Nothing is listening on web:8082"));
+                () -> fabric.api("one", "/api/v1/status").contains("Nothing is listening on web:8082"));
 
         Scrimp doctor = launch("one", "doctor").run();
 

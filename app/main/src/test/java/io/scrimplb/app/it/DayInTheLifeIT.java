@@ -296,7 +296,7 @@ class DayInTheLifeIT {
     }
 
     private JsonNode status(String host) throws Exception {
-        return JSON.readTree(ask(host, "/api/v1/status"));
+        return JSON.readTree(fabric.api(host, "/api/v1/status"));
     }
 
     private String ask(String host, String path, String... more) throws Exception {

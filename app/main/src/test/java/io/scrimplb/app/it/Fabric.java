@@ -267,9 +267,24 @@ final class Fabric implements AutoCloseable {
         return run(all);
     }
 
-    /** The Unix socket of the load balancer on a host, which its admin address names when it refuses a change. */
+    /** The Unix socket of the load balancer on a host, which its admin address names when it refuses a request. */
     String adminSocket(String host) throws IOException, InterruptedException {
-        String refusal = output(host, "curl", "-si", "--noproxy", "*", "-d", "", "127.0.0.1:9494/api/v1/reload");
+        return adminSocket(host, 9494);
+    }
+
+    /** Reads a path of the admin API of the load balancer on a host. */
+    String api(String host, String path) throws IOException, InterruptedException {
+        return api(host, 9494, path);
+    }
+
+    /** Reads a path of the admin API through the Unix socket of the process with this admin port. */
+    String api(String host, int port, String path) throws IOException, InterruptedException {
+        return output(host, "curl", "-s", "-m", "30", "--unix-socket", adminSocket(host, port), "localhost" + path);
+    }
+
+    private String adminSocket(String host, int port) throws IOException, InterruptedException {
+        String refusal =
+                output(host, "curl", "-si", "-m", "30", "--noproxy", "*", "127.0.0.1:" + port + "/api/v1/status");
         return URLDecoder.decode(refusal.replaceFirst("(?is).*scrimp-socket: (\\S+).*", "$1"), StandardCharsets.UTF_8);
     }
 

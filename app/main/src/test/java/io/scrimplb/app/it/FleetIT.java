@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
@@ -134,13 +133,7 @@ class FleetIT {
 
     /** Reads server-sent events until they contain something. */
     private CompletableFuture<String> stream(Site.Balancer from, Predicate<String> wanted) throws IOException {
-        Socket socket = rig.closing(new Socket("127.0.0.1", from.admin().port()));
-        socket.setSoTimeout(60_000);
-        socket.getOutputStream()
-                .write(("GET /api/v1/events HTTP/1.1\r\nHost: 127.0.0.1:"
-                                + from.admin().port() + "\r\nAccept: text/event-stream\r\n\r\n")
-                        .getBytes(StandardCharsets.US_ASCII));
-        InputStream in = socket.getInputStream();
+        InputStream in = rig.closing(from.admin().events());
         StringBuilder text = new StringBuilder();
         // The first comment says that the stream has begun.
         readUntil(in, text, said -> said.contains("\n:\n\n"));

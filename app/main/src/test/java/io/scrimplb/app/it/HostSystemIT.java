@@ -64,7 +64,7 @@ class HostSystemIT {
     }
 
     @Test
-    void otherUsersGetHealthAndMetricsButCannotReadTheApi() throws Exception {
+    void localUsersGetHealthAndMetricsButCannotReadTheApi() throws Exception {
         assumeTrue(shell("setpriv --reuid=4711 curl -V").awaitExit() == 0, "needs root, setpriv and curl");
         balancer().start();
         Waiting.until("it is ready", () -> answers(4711, "/readyz", 200));
@@ -75,7 +75,7 @@ class HostSystemIT {
         for (String path : List.of("/", "/healthz", "/metrics?name=x")) {
             assertThat(answers(4711, path, 200)).as(path).isTrue();
         }
-        assertThat(answers(0, "/api/v1/status", 200)).isTrue();
+        assertThat(answers(0, "/api/v1/status", 401)).isTrue();
     }
 
     @Test

@@ -97,21 +97,25 @@ final class HttpClientConnection implements AutoCloseable {
     }
 
     Reply receive() throws IOException {
+        return receive(in);
+    }
+
+    static Reply receive(InputStream in) throws IOException {
         String[] statusLine = line(in).split(" ", 3);
         Map<String, String> headers = headers(in);
         int status = Integer.parseInt(statusLine[1]);
         byte[] body;
         if (headers.getOrDefault("transfer-encoding", "").equalsIgnoreCase("chunked")) {
-            body = chunks();
+            body = chunks(in);
         } else if (headers.containsKey("content-length")) {
-            body = exactly(Integer.parseInt(headers.get("content-length")));
+            body = exactly(in, Integer.parseInt(headers.get("content-length")));
         } else {
             body = in.readAllBytes();
         }
         return new Reply(status, headers, new String(body, StandardCharsets.UTF_8));
     }
 
-    private byte[] chunks() throws IOException {
+    private static byte[] chunks(InputStream in) throws IOException {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         while (true) {
             int size = Integer.parseInt(line(in).split(";", 2)[0].trim(), 16);
@@ -119,12 +123,12 @@ final class HttpClientConnection implements AutoCloseable {
                 headers(in);
                 return body.toByteArray();
             }
-            body.writeBytes(exactly(size));
+            body.writeBytes(exactly(in, size));
             line(in);
         }
     }
 
-    private byte[] exactly(int length) throws IOException {
+    private static byte[] exactly(InputStream in, int length) throws IOException {
         byte[] bytes = in.readNBytes(length);
         if (bytes.length < length) {
             throw new EOFException("body cut after " + bytes.length + " of " + length + " bytes");

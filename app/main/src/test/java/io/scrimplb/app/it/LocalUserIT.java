@@ -41,9 +41,11 @@ class LocalUserIT {
                     .isNotEmpty()
                     .allSatisfy(call ->
                             assertThat(change(address, call)).as("%s", call).isEqualTo(401));
-            assertThat(admin.get("/api/v1/status").status()).isEqualTo(200);
+            assertThat(admin.getAnonymously("/api/v1/status").status()).isEqualTo(401);
         }
-        assertThat(balancer.admin().get("/api/v1/session").body()).contains("\"viewer\"", "\"ways\"");
+        assertThat(balancer.admin().get("/api/v1/session").body())
+                .contains("\"ways\"")
+                .doesNotContain("role");
 
         // Each command has another state directory than the process that it asks.
         assertThat(rig.scrimp("ban", "203.0.113.7", "-c", balancer.file().toString())

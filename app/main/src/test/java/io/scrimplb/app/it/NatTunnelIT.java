@@ -102,7 +102,7 @@ class NatTunnelIT {
     }
 
     private String status(String host) throws Exception {
-        return fabric.output(host, "curl", "-s", "-m", "10", "127.0.0.1:9494/api/v1/status");
+        return fabric.api(host, "/api/v1/status");
     }
 
     private String metrics(String host, int port) throws Exception {
@@ -141,8 +141,7 @@ class NatTunnelIT {
         assertThat(first.awaitLog("Port 8500 is open to all")).contains("with the 'allow' filter");
         backend.awaitLog("Port 8500 is open to all");
         assertThat(status("lb1")).contains("Port 8500 is open to all");
-        assertThat(fabric.output("home", "curl", "-s", "127.0.0.1:9495/api/v1/status"))
-                .contains("if the port is meant to be public");
+        assertThat(fabric.api("home", 9495, "/api/v1/status")).contains("if the port is meant to be public");
 
         String everybody = "{\"filters\": [{\"allow\": [\"0.0.0.0/0\", \"::/0\"]}]}";
         fabric.output(

@@ -54,8 +54,7 @@ class OneMachineIT {
                 () -> get(fabric, "second", HOST).equals("blog"));
         Waiting.until(
                 "the advice for the backend",
-                () -> fabric.output("second", "curl", "-s", "-m", "30", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("set 'tunnel' to 'auto'"));
+                () -> fabric.api("second", "/api/v1/status").contains("set 'tunnel' to 'auto'"));
         assertThat(get(fabric, "second", "shop.test")).isNotEqualTo("wrong");
     }
 

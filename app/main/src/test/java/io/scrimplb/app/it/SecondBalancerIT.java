@@ -140,7 +140,7 @@ class SecondBalancerIT {
     }
 
     private JsonNode status(String host) throws Exception {
-        return JSON.readTree(get(host, "http://127.0.0.1:9494/api/v1/status"));
+        return JSON.readTree(fabric.api(host, "/api/v1/status"));
     }
 
     private void backend(String host) throws IOException {

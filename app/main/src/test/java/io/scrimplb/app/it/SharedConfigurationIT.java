@@ -68,8 +68,7 @@ class SharedConfigurationIT {
         Waiting.until("both know the conflict", () -> conflicts("one").equals(conflicts("two")));
         Waiting.until(
                 "the status names it",
-                () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("Two changes to applications/blog are in conflict"));
+                () -> fabric.api("one", "/api/v1/status").contains("Two changes to applications/blog are in conflict"));
         JsonNode loser = conflicts("one").get(0);
         assertThat(loser.path("changes").toString()).isEqualTo("[{\"path\":\"/max-in-flight\",\"from\":60,\"to\":50}]");
 
@@ -126,9 +125,7 @@ class SharedConfigurationIT {
     /** @return the body, a line end and the status */
     private String curl(String host, String method, String path, String body, String... headers) throws Exception {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "-m", "20", "-w", "%{http_code}", "-X", method));
-        if (!method.equals("GET")) {
-            command.addAll(List.of("--unix-socket", fabric.adminSocket(host)));
-        }
+        command.addAll(List.of("--unix-socket", fabric.adminSocket(host)));
         for (String header : headers) {
             command.addAll(List.of("-H", header));
         }

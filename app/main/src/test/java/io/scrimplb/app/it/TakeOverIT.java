@@ -114,7 +114,7 @@ class TakeOverIT {
     }
 
     private JsonNode api(String path) throws Exception {
-        return JSON.readTree(curl("-f", API + path));
+        return JSON.readTree(fabric.api(HOST, 41494, "/api/v1/" + path));
     }
 
     private String visit(String name) throws Exception {

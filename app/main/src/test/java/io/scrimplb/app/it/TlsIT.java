@@ -129,8 +129,7 @@ class TlsIT {
         Waiting.until(
                 "blog answers",
                 () -> curl.run("-k", "https://blog.example.com/").equals("blog"));
-        assertThat(fabric.output("public", "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status"))
-                .contains("\"source\" : \"self-signed\"");
+        assertThat(fabric.api("public", "/api/v1/status")).contains("\"source\" : \"self-signed\"");
     }
 
     @Test

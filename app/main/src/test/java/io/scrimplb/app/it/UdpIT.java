@@ -122,8 +122,7 @@ class UdpIT {
         old.signal("HUP");
         Waiting.until(
                 "the routes have changed",
-                () -> fabric.output("lb", "curl", "-s", "127.0.0.1:9494/api/v1/status")
-                        .contains(fabric.address(20) + ":5201"));
+                () -> fabric.api("lb", "/api/v1/status").contains(fabric.address(20) + ":5201"));
         flows.forEach(Iperf::awaitMore);
 
         loadBalancer(secret, "lb", "--replace", "-c", file.toString());

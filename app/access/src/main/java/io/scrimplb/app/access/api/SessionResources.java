@@ -169,12 +169,11 @@ public final class SessionResources {
 
     private Reply show(Caller caller, boolean onDomain) {
         ObjectNode answer = json.createObjectNode();
-        Access access = caller.isAnyLocalUser() ? Access.READ : caller.access();
+        Access access = caller.access();
         boolean reads = access == Access.READ || access == Access.OPERATE;
         if (reads) {
             answer.put("name", caller.name()).put("role", access.role()).put("owner", caller.ownsProcess());
-        }
-        if (!reads || caller.isAnyLocalUser()) {
+        } else {
             ArrayNode ways = answer.putArray("ways").add("link").add("token");
             if (!hashes().isEmpty()) {
                 ways.add("password");
@@ -307,7 +306,7 @@ public final class SessionResources {
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());
         if (!sessions.arePossible()) {
             Optional<String> note =
-                    Optional.of("this link does not log you in, because the cluster has no secret; to make changes in"
+                    Optional.of("this link does not log you in, because the cluster has no secret; to use"
                             + " the console, set cluster-secret or admin-token");
             return now(Reply.jsonLine(
                     200, new Link(forward, note, base + "/", Optional.empty(), Optional.empty(), Optional.empty())));

@@ -29,16 +29,12 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.core.admin.AdminHandler.Admission;
 import io.scrimplb.app.core.admin.Reply.ResponseStream;
-import io.scrimplb.app.core.process.SocketTable;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Date;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -87,8 +83,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             "Referrer-Policy", "no-referrer",
             "X-Content-Type-Options", "nosniff");
 
-    private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
-
     private static final Admission NOTHING = new Admission(0, body -> Reply.text(400, "there is no request"));
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminConnection.class);
@@ -97,10 +91,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     private final Object source;
     private final AdminHandler handler;
     private final ConnectionLimits limits;
-    private final Executor lookups;
-
-    /** Whether the client runs as root or as the user of this process; null until a request depends on it. */
-    private @Nullable Boolean isOwner;
 
     private @Nullable ConnectionSlots<AdminConnection> slots;
     private @Nullable Future<?> deadline;
@@ -110,12 +100,11 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Whether the current request is the last on this connection. Any further input is discarded. */
     private boolean ending;
 
-    AdminConnection(Channel channel, AdminHandler handler, ConnectionLimits limits, Executor lookups) {
+    AdminConnection(Channel channel, AdminHandler handler, ConnectionLimits limits) {
         this.channel = channel;
         this.source = ConnectionLimits.source(channel.remoteAddress());
         this.handler = handler;
         this.limits = limits;
-        this.lookups = lookups;
     }
 
     @Override
@@ -141,10 +130,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (ending || asked == null) {
             return;
         }
-        if (isOwner == null && message.decoderResult().isSuccess() && handler.dependsOnUser(asked)) {
-            lookUpUser(ctx, asked);
-            return;
-        }
         try {
             if (message.decoderResult().isFailure()) {
                 throw new RequestRefusedException(400, "the request is not valid, or too long");
@@ -167,30 +152,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     /**
-     * Suspends a request while another thread determines the client's user. Only Linux reveals the user, so every local
-     * user counts as the owner on other systems.
-     */
-    private void lookUpUser(ChannelHandlerContext ctx, HttpRequest head) {
-        channel.config().setAutoRead(false);
-        var client = (InetSocketAddress) channel.remoteAddress();
-        var server = (InetSocketAddress) channel.localAddress();
-        var unused = CompletableFuture.supplyAsync(
-                        () -> !IS_LINUX || (channel.isActive() && SocketTable.isOpenedByOwnUserOrRoot(client, server)),
-                        lookups)
-                .thenAcceptAsync(
-                        result -> {
-                            isOwner = result;
-                            if (channel.isActive()) {
-                                channelRead0(ctx, head);
-                                if (!ending) {
-                                    channel.config().setAutoRead(true);
-                                }
-                            }
-                        },
-                        channel.eventLoop());
-    }
-
-    /**
      * Checks the request head and sends {@code 100 Continue} if the client expects it.
      *
      * @throws RequestRefusedException if the request must be rejected without waiting for its body
@@ -198,7 +159,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     private void begin(HttpRequest head) throws RequestRefusedException {
         boolean asksFirst = HttpUtil.is100ContinueExpected(head);
         try {
-            admission = handler.admit(head, client(), Boolean.TRUE.equals(isOwner));
+            admission = handler.admit(head, client());
         } catch (RequestRefusedException refusal) {
             if (asksFirst) {
                 throw refusal;

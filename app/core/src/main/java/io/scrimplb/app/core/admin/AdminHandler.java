@@ -34,10 +34,9 @@ final class AdminHandler {
     /** Passed to public resources instead of the real URI, because they take no query parameters. */
     private static final URI NO_QUERY = URI.create("/");
 
-    private static final String READINESS = "/readyz";
+    private static final Set<String> HEALTH_CHECKS = Set.of("/healthz", "/readyz");
 
-    /** The paths that every local user may read if there is no admin token. Monitoring agents run as separate users. */
-    private static final Set<String> MONITORING = Set.of("/healthz", READINESS, "/metrics");
+    private static final String METRICS = "/metrics";
 
     /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
@@ -89,10 +88,8 @@ final class AdminHandler {
 
     /**
      * Decides from a request's head whether to serve it, and returns how to process its body. Called on the event loop.
-     *
-     * @param isOwner whether the client is known to run as root or as the user of this process
      */
-    Admission admit(HttpRequest request, InetAddress client, boolean isOwner) throws RequestRefusedException {
+    Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
         if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
             throw new RequestRefusedException(
                     403, "an admin address cannot be the endpoint of an application; correct the application's port");
@@ -112,30 +109,16 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        // Allow readiness checks from this machine without a token. A probe keeps polling while we are down, and could
-        // leak its token to any process that takes our port.
-        boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
+        boolean localCheck = reads && client.isLoopbackAddress() && !forwarded && isOpenOnLoopback(path);
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
-        Caller identified = !everybody
+        Caller caller = !everybody
                 ? identify(request, client, forwarded)
                 : reads && path.equals(Resource.SESSION)
                         ? identifyIfPossible(request, client, forwarded)
                         : stranger(client);
-        if (reads && identified.isAnyLocalUser() && !isOwner && dependsOnUser(request)) {
-            if (!everybody) {
-                throw Authentication.unauthorized(
-                        "only root and the user that runs this process may read without a token; use sudo, or send a"
-                                + " token from 'scrimp token create' (Authorization: Bearer …)");
-            }
-            identified = stranger(client);
-        }
-        Caller caller = identified;
         // Report an unknown path only after authentication, so that anonymous clients cannot discover resources.
         ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
-        if (!reads && caller.isAnyLocalUser()) {
-            throw changeWithoutToken();
-        }
         if (!everybody && !caller.access().allows(page.access(), reads)) {
             throw new RequestRefusedException(
                     403,
@@ -149,33 +132,25 @@ final class AdminHandler {
         URI query = everybody ? NO_QUERY : target;
         return new Admission(
                 reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
-                body -> offerSocket(
-                        caller,
-                        page.responder()
-                                .answer(new AdminRequest(
-                                        method,
-                                        path,
-                                        match.get().variables(),
-                                        parameters(query),
-                                        ifMatch,
-                                        body,
-                                        client,
-                                        caller,
-                                        headers))));
+                body -> page.responder()
+                        .answer(new AdminRequest(
+                                method,
+                                path,
+                                match.get().variables(),
+                                parameters(query),
+                                ifMatch,
+                                body,
+                                client,
+                                caller,
+                                headers)));
     }
 
     /**
-     * Names the Unix socket if a resource refuses an anonymous local caller. That caller may be root, running a command
-     * that does not know the state directory.
+     * Health checks never need a token on this machine. A probe keeps polling while we are down, and could leak its
+     * token to any process that takes our port.
      */
-    private HandlerResult offerSocket(Caller caller, HandlerResult result) {
-        if (!caller.isAnyLocalUser()) {
-            return result;
-        }
-        if (result instanceof HandlerResult.Later later) {
-            return (HandlerResult.Later) client -> later.request(reply -> client.accept(withSocketIfRefused(reply)));
-        }
-        return withSocketIfRefused((Reply) result);
+    private boolean isOpenOnLoopback(String path) {
+        return HEALTH_CHECKS.contains(path) || (path.equals(METRICS) && !authentication.hasAdminToken());
     }
 
     private Reply withSocketIfRefused(Reply reply) {
@@ -189,22 +164,16 @@ final class AdminHandler {
     }
 
     /**
-     * Creates the 401 error for an attempt to make a change over TCP without a token. The response names this process's
-     * Unix socket, so that the CLI can retry there. The socket needs no token, because only root and the process's own
-     * user can use it.
+     * Creates the 401 error for a request without a token. A local client learns the path of the Unix socket, so that a
+     * command that does not know the state directory can retry there.
      */
-    private RequestRefusedException changeWithoutToken() {
-        Optional<Path> path = socket.get();
-        Reply refusal = Reply.text(
-                        401,
-                        "changes require a token or the Unix socket; "
-                                + path.map(own -> "connect to " + own
-                                                + " as the user that runs the process or as root, or ")
-                                        .orElse("")
-                                + "send a token from 'scrimp token create' or the admin-token"
-                                + " (Authorization: Bearer …)")
-                .with("WWW-Authenticate", Authentication.CHALLENGE);
-        return new RequestRefusedException(withSocketIfRefused(refusal));
+    private RequestRefusedException missingToken(boolean forwarded) {
+        RequestRefusedException refusal = Authentication.unauthorized(
+                "log in, or send a token from 'scrimp token create' (Authorization: Bearer …); "
+                        + (published
+                                ? "the admin-token is accepted only at the admin address"
+                                : "only the Unix socket needs no token"));
+        return forwarded ? refusal : new RequestRefusedException(withSocketIfRefused(refusal.reply()));
     }
 
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
@@ -216,7 +185,10 @@ final class AdminHandler {
                     ? new RequestRefusedException(withSocketIfRefused(refusal.reply()))
                     : refusal;
         }
-        if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
+        if (caller.equals(Caller.ANYBODY)) {
+            throw missingToken(forwarded);
+        }
+        if (forwarded && caller.isAtSocket()) {
             throw new RequestRefusedException(
                     403,
                     "requests forwarded by a proxy require a token; set admin-token and send that token with the request");
@@ -279,11 +251,5 @@ final class AdminHandler {
         return query == null
                 ? Map.of()
                 : new QueryStringDecoder(query, StandardCharsets.UTF_8, false, MAX_PARAMETERS, true).parameters();
-    }
-
-    /** Returns whether the result of {@link #admit} may depend on which local user has sent the request. */
-    boolean dependsOnUser(HttpRequest request) {
-        return authentication.admitsLocalUsers()
-                && !MONITORING.contains(request.uri().split("\\?", 2)[0]);
     }
 }

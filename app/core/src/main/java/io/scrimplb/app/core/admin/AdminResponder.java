@@ -135,7 +135,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
                 return;
             }
             try {
-                Admission admission = handler.admit(head(admitted.request()), client, false);
+                Admission admission = handler.admit(head(admitted.request()), client);
                 if (admission.takesBody()) {
                     onLoop(call -> read(call, admission));
                 } else {

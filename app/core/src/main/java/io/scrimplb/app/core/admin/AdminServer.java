@@ -19,12 +19,14 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.proxy.transport.FailFastLoops;
+import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -35,6 +37,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,8 +48,8 @@ import org.slf4j.LoggerFactory;
  * also answers health checks. The metrics and status pages are generated on other threads. Thread-safe.
  */
 public final class AdminServer implements AutoCloseable {
-    /** One thread each for the metrics, the status and the lookup of local users. The threads terminate when idle. */
-    private static final int WORKERS = 3;
+    /** One thread each for the metrics and the status. The threads terminate when idle. */
+    private static final int WORKERS = 2;
 
     private static final long WORKER_IDLE_SECONDS = 30;
     /**
@@ -65,7 +69,6 @@ public final class AdminServer implements AutoCloseable {
     private final List<Channel> channels = new CopyOnWriteArrayList<>();
     private volatile @Nullable InetSocketAddress address;
     private volatile Optional<Path> unixSocket = Optional.empty();
-    private volatile AdminPorts.@Nullable Mark mark;
 
     /** Creates a server that is not listening yet. */
     public AdminServer(AdminSources sources) {
@@ -97,19 +100,10 @@ public final class AdminServer implements AutoCloseable {
                     "admin-address " + shown + " can be reached from outside; set admin-token, or use 127.0.0.1");
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
-        // Tell the Scrimp processes on this machine never to forward client traffic to the admin port. If the port
-        // number is already known, do this before the port opens.
-        AdminPorts.Mark early = address.getPort() == 0 ? null : AdminPorts.Mark.of(address.getPort());
         ServerBootstrap bootstrap =
-                bootstrap(token, Caller.LOCAL, settings.tokens(), guard).channel(NioServerSocketChannel.class);
-        if (early != null) {
-            early.awaitSeen();
-        }
+                bootstrap(token, Caller.ANYBODY, settings.tokens(), guard).channel(NioServerSocketChannel.class);
         ChannelFuture bound = bind(bootstrap, address);
         if (!bound.isSuccess()) {
-            if (early != null) {
-                early.close();
-            }
             String reason = String.valueOf(bound.cause().getMessage());
             throw new StartException(
                     StartException.Kind.PORT,
@@ -118,9 +112,7 @@ public final class AdminServer implements AutoCloseable {
                                     + "; choose another address, or set admin-address to \"off\""
                             : "admin-address " + shown + " cannot be opened: " + reason);
         }
-        InetSocketAddress local = (InetSocketAddress) bound.channel().localAddress();
-        this.address = local;
-        mark = early == null ? AdminPorts.Mark.of(local.getPort()) : early;
+        this.address = (InetSocketAddress) bound.channel().localAddress();
     }
 
     /** Listens on a Unix socket. Every client of the socket has operator access, so its directory must be private. */
@@ -151,8 +143,8 @@ public final class AdminServer implements AutoCloseable {
                 // requests a minute.
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
-                .childHandler(new AdminPipeline(
-                        new AdminHandler(authentication, guard, table, () -> unixSocket, false), workers));
+                .childHandler(
+                        new AdminPipeline(new AdminHandler(authentication, guard, table, () -> unixSocket, false)));
     }
 
     private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {
@@ -185,6 +177,31 @@ public final class AdminServer implements AutoCloseable {
         return Objects.requireNonNull(address);
     }
 
+    /**
+     * Returns a test for whether a connection to an endpoint would reach this process's admin address.
+     *
+     * @param admin supplies the bound admin address, or empty if there is none
+     */
+    public static Predicate<InetSocketAddress> endpointsAt(Supplier<Optional<InetSocketAddress>> admin) {
+        return endpoint -> admin.get().filter(bound -> reaches(endpoint, bound)).isPresent();
+    }
+
+    private static boolean reaches(InetSocketAddress endpoint, InetSocketAddress bound) {
+        if (endpoint.isUnresolved() || endpoint.getPort() != bound.getPort()) {
+            return false;
+        }
+        InetAddress host;
+        try {
+            // Converts an IPv4-mapped address to IPv4 and removes any zone ID.
+            host = InetAddress.getByAddress(endpoint.getAddress().getAddress());
+        } catch (UnknownHostException impossible) {
+            throw new AssertionError(impossible);
+        }
+        return host.isAnyLocalAddress()
+                || host.equals(bound.getAddress())
+                || (bound.getAddress().isAnyLocalAddress() && HostAddresses.isLocal(host));
+    }
+
     /** Returns an executor for the event loop, which is used to detect whether the loop is stuck. */
     public Executor thread() {
         return loop.next();
@@ -198,10 +215,6 @@ public final class AdminServer implements AutoCloseable {
         resourceWorkers.close();
         loop.shutdownGracefully(0, CLOSE_WAIT_SECONDS, TimeUnit.SECONDS)
                 .awaitUninterruptibly(CLOSE_WAIT_SECONDS, TimeUnit.SECONDS);
-        AdminPorts.Mark own = mark;
-        if (own != null) {
-            own.close();
-        }
     }
 
     /**
@@ -237,11 +250,9 @@ public final class AdminServer implements AutoCloseable {
         private static final int MAX_HEADER_BYTES = 16 * 1024;
 
         private final AdminHandler handler;
-        private final Executor lookups;
         private final ConnectionLimits limits = new ConnectionLimits();
 
-        AdminPipeline(AdminHandler handler, Executor lookups) {
-            this.lookups = lookups;
+        AdminPipeline(AdminHandler handler) {
             this.handler = handler;
         }
 
@@ -255,7 +266,7 @@ public final class AdminServer implements AutoCloseable {
                             new HttpServerCodec(bounds),
                             // Holds back further requests while one is being answered.
                             new FlowControlHandler(),
-                            new AdminConnection(channel, handler, limits, lookups));
+                            new AdminConnection(channel, handler, limits));
         }
     }
 }

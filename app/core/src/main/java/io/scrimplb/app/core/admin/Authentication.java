@@ -36,8 +36,8 @@ final class Authentication {
      * Creates the authenticator.
      *
      * @param adminToken the token that grants full access, or null if none is configured
-     * @param withoutToken the identity given to anonymous clients when {@code adminToken} is null. Pass {@link
-     *     Caller#ANYBODY} to require an API token instead
+     * @param withoutToken the identity given to anonymous clients when {@code adminToken} is null. This is {@link
+     *     Caller#ANYBODY}, except at the Unix socket
      * @param tokens verifies API tokens
      */
     Authentication(
@@ -65,10 +65,6 @@ final class Authentication {
         if (shown.isPresent() && shown.get().startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             return ofToken(shown.get(), client);
         }
-        if (withoutToken.equals(Caller.ANYBODY)) {
-            throw unauthorized("log in, or send a token from 'scrimp token create' (Authorization: Bearer …); the"
-                    + " admin-token is accepted only at the admin address");
-        }
         if (adminToken == null) {
             return withoutToken;
         }
@@ -88,9 +84,8 @@ final class Authentication {
         return Caller.ADMIN;
     }
 
-    /** Returns whether a client on a loopback address may be admitted without a token. */
-    boolean admitsLocalUsers() {
-        return adminToken == null && withoutToken.isAnyLocalUser();
+    boolean hasAdminToken() {
+        return adminToken != null;
     }
 
     private Caller ofToken(String text, InetAddress client) throws RequestRefusedException {

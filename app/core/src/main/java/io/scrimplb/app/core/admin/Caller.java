@@ -7,7 +7,7 @@ import io.scrimplb.membership.CredentialRef;
  * Identifies who sent an admin request.
  *
  * @param name the caller's name in the change history. This is normally the name of the API token. It is "admin" if the
- *     caller sent the {@code admin-token}, and "local" if the caller sent no token
+ *     caller sent the {@code admin-token}, and "local" if the caller used the Unix socket
  * @param claims the domains, ports and addresses that the caller may announce
  * @param credential identifies the caller's token, if the token can be revoked
  * @param ownsProcess whether the caller is trusted as fully as the user running this process. True for callers who use
@@ -18,11 +18,6 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
     static final Caller ANYBODY = new Caller("anybody", Access.PUBLIC, Claims.UNLIMITED);
     /** A client that sent the configured {@code admin-token}. */
     static final Caller ADMIN = new Caller(ApiToken.ADMIN, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
-    /**
-     * A client on a loopback address that sent no token. It is accepted only if {@code admin-token} is not set. It may
-     * read whatever an operator may read, but cannot make changes.
-     */
-    static final Caller LOCAL = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED);
 
     /** A client connected through the Unix socket. */
     static final Caller SOCKET = new Caller(ApiToken.LOCAL, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
@@ -33,14 +28,6 @@ public record Caller(String name, Access access, Claims claims, CredentialRef cr
      */
     public boolean isAtSocket() {
         return equals(SOCKET);
-    }
-
-    /**
-     * Returns whether this is an anonymous caller on a loopback address. Such a caller may read whatever an operator
-     * may read, but may not make changes.
-     */
-    public boolean isAnyLocalUser() {
-        return equals(LOCAL);
     }
 
     /** Creates a caller without a revocable credential. */

@@ -29,7 +29,6 @@ public final class SocketTable {
     /** Columns of the tables. */
     private static final int LOCAL = 1;
 
-    private static final int REMOTE = 2;
     private static final int STATE = 3;
     private static final int USER = 7;
     private static final int INODE = 9;
@@ -42,9 +41,6 @@ public final class SocketTable {
     /** We read only the first 64 bytes of {@code sockstat}, because the TCP socket count is near the top. */
     private static final int COUNTS_BYTES = 64;
 
-    /** The kernel can skip a socket if the table changes while it is being read. */
-    private static final int SEARCH_ATTEMPTS = 2;
-
     private SocketTable() {}
 
     /**
@@ -52,7 +48,7 @@ public final class SocketTable {
      *
      * @param userId the id of the user who opened the socket
      */
-    public record Entry(InetSocketAddress local, InetSocketAddress remote, String userId, String inode) {}
+    public record Entry(InetSocketAddress local, String userId, String inode) {}
 
     /** Returns whether the socket tables are readable on this system. */
     public static boolean isAvailable() {
@@ -86,8 +82,7 @@ public final class SocketTable {
                 // The kernel lists listening TCP sockets first, so stop at the first socket in another state. The table
                 // can be very long.
                 boolean tcp = table.startsWith("tcp");
-                found.addAll(
-                        read(table, STATE, tcp ? LISTENING : UNCONNECTED, tcp).found());
+                found.addAll(read(table, tcp ? LISTENING : UNCONNECTED, tcp));
             } catch (IOException e) {
                 // Discard the partial result. Callers would wrongly assume that it is complete.
                 return List.of();
@@ -135,69 +130,20 @@ public final class SocketTable {
     }
 
     /**
-     * The result of a search of a table.
-     *
-     * @param examined the number of sockets in the table, which determines the cost of the search
-     */
-    public record Search(List<Entry> found, int examined) {}
-
-    /**
-     * Returns whether root or the user of this process opened the client's end of a local TCP connection. Returns false
-     * if the owner cannot be determined. This reads whole tables, which is slow on a busy machine.
-     */
-    public static boolean isOpenedByOwnUserOrRoot(InetSocketAddress client, InetSocketAddress server) {
-        try {
-            String ownId = Integer.toUnsignedString((Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid"));
-            for (int attempt = 0; attempt < SEARCH_ATTEMPTS; attempt++) {
-                for (String table : tables(false)) {
-                    for (Entry entry : connectionsFrom(table, client.getPort())) {
-                        if (entry.local().equals(client) && entry.remote().equals(server)) {
-                            // A socket that its process has closed has no inode, and is listed as belonging to root.
-                            return !entry.inode().equals("0")
-                                    && (entry.userId().equals("0")
-                                            || entry.userId().equals(ownId));
-                        }
-                    }
-                }
-            }
-            return false;
-        } catch (IOException e) {
-            return false;
-        }
-    }
-
-    private static List<Entry> connectionsFrom(String table, int port) throws IOException {
-        return read(table, LOCAL, ":" + HexFormat.of().withUpperCase().toHexDigits((short) port), false)
-                .found();
-    }
-
-    /** Finds the UDP sockets that are connected to an IPv4 address. */
-    public static Search datagramSocketsTo(InetAddress host) throws IOException {
-        int word = ByteBuffer.wrap(host.getAddress())
-                .order(ByteOrder.nativeOrder())
-                .getInt();
-        String prefix = HexFormat.of().withUpperCase().toHexDigits(word);
-        return read("udp", REMOTE, prefix, false);
-    }
-
-    /**
-     * Reads the entries of a kernel socket table in which the given column contains {@code text}.
+     * Reads the entries of a kernel socket table that are in the given state.
      *
      * @param first true if all matches are at the top of the table. Reading then stops at the first line that does not
      *     match
      */
-    private static Search read(String table, int column, String text, boolean first) throws IOException {
-        int examined = 0;
+    private static List<Entry> read(String table, String state, boolean first) throws IOException {
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
             // Skip the header line.
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                examined++;
-                String[] columns = line.contains(text) ? columns(line) : new String[0];
-                if (columns.length > INODE && columns[column].contains(text)) {
-                    found.add(new Entry(
-                            address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
+                String[] columns = line.contains(state) ? columns(line) : new String[0];
+                if (columns.length > INODE && columns[STATE].equals(state)) {
+                    found.add(new Entry(address(columns[LOCAL]), columns[USER], columns[INODE]));
                 } else if (first) {
                     break;
                 }
@@ -205,7 +151,7 @@ public final class SocketTable {
         } catch (NoSuchFileException e) {
             // This system is not Linux or has no IPv6.
         }
-        return new Search(found, examined);
+        return found;
     }
 
     private static String[] columns(String line) {

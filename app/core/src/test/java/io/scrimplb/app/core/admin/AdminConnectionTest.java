@@ -24,24 +24,20 @@ class AdminConnectionTest {
     private static final String EVENTS = "GET /events HTTP/1.1\r\n\r\n";
 
     private final List<ResponseStream> streams = new ArrayList<>();
-    private final AdminPipeline pipeline = new AdminPipeline(
-            new AdminHandler(
-                    new Authentication(
-                            null,
-                            Caller.SOCKET,
-                            List::of,
-                            new FailedLoginLimiter(Runnable::run, System::nanoTime),
-                            InstantSource.system()),
+    private final AdminPipeline pipeline = new AdminPipeline(new AdminHandler(
+            new Authentication(
                     null,
-                    new ResourceTable(List.of(
-                            new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
-                            new ResourceTable.Page(
-                                    "PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())),
-                            new ResourceTable.Page(
-                                    "GET", "/events", Access.READ, request -> Reply.events(streams::add)))),
-                    Optional::empty,
-                    false),
-            Runnable::run);
+                    Caller.SOCKET,
+                    List::of,
+                    new FailedLoginLimiter(Runnable::run, System::nanoTime),
+                    InstantSource.system()),
+            null,
+            new ResourceTable(List.of(
+                    new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
+                    new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())),
+                    new ResourceTable.Page("GET", "/events", Access.READ, request -> Reply.events(streams::add)))),
+            Optional::empty,
+            false));
     private final EmbeddedChannel connection = new Connection("192.0.2.1");
 
     private final class Connection extends EmbeddedChannel {

@@ -11,14 +11,17 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -124,7 +127,8 @@ class AdminServerTest {
             })
     void aForwardedRequestIsNeverLocal(String header) throws Exception {
         start(null);
-        assertThat(get("/api/v1/status", header).status()).isEqualTo(403);
+        assertThat(get("/metrics", header).status()).isEqualTo(401);
+        assertThat(get("/api/v1/status", header).head()).contains("401").doesNotContainIgnoringCase(AdminSocket.HEADER);
         server.close();
 
         start("sesame");
@@ -144,8 +148,9 @@ class AdminServerTest {
     }
 
     @Test
-    void onlyReadinessNeedsNoTokenOnThisMachine() throws Exception {
+    void onlyHealthChecksNeedNoTokenOnThisMachine() throws Exception {
         start("sesame");
+        assertThat(get("/healthz").status()).isEqualTo(200);
         assertThat(get("/readyz").status()).isEqualTo(200);
         assertThat(get("/metrics").status()).isEqualTo(401);
     }
@@ -171,24 +176,24 @@ class AdminServerTest {
 
     @Test
     void statusIsJson() throws Exception {
-        start(null);
-        Answer answer = get("/api/v1/status");
+        start(TOKEN);
+        Answer answer = get("/api/v1/status", BEARER);
         assertThat(answer.body()).isEqualTo("{\"version\": \"1.2.3\"}");
         assertThat(answer.head()).containsIgnoringCase("Content-type: application/json");
     }
 
     @Test
     void pathsAreNotDecoded() throws Exception {
-        start(null);
-        assertThat(get("/healthz%0Aforged").status()).isEqualTo(404);
-        assertThat(get("/%68ealthz").status()).isEqualTo(404);
+        start(TOKEN);
+        assertThat(get("/healthz%0Aforged", BEARER).status()).isEqualTo(404);
+        assertThat(get("/%68ealthz", BEARER).status()).isEqualTo(404);
     }
 
     @Test
     void theIndexHasLinksAndUnknownPathsAreNotFound() throws Exception {
-        start(null);
-        assertThat(get("/").body()).contains("/api/v1/status", "/metrics");
-        assertThat(get("/etc/passwd").status()).isEqualTo(404);
+        start(TOKEN);
+        assertThat(get("/", BEARER).body()).contains("/api/v1/status", "/metrics");
+        assertThat(get("/etc/passwd", BEARER).status()).isEqualTo(404);
     }
 
     @Test
@@ -203,8 +208,8 @@ class AdminServerTest {
     @ParameterizedTest
     @ValueSource(strings = {"POST", "PUT", "DELETE", "OPTIONS"})
     void nothingCanBeChanged(String method) throws Exception {
-        start(null);
-        Answer answer = ask(method, "/api/v1/status", "Host: localhost", "Content-Length: 0");
+        start(TOKEN);
+        Answer answer = ask(method, "/api/v1/status", BEARER, "Host: localhost", "Content-Length: 0");
         assertThat(answer.status()).isEqualTo(405);
         assertThat(answer.head()).containsIgnoringCase("allow: GET, HEAD");
     }
@@ -251,7 +256,7 @@ class AdminServerTest {
     @Test
     void aTokenMayContainNonAsciiCharacters() throws Exception {
         start("schlüssel");
-        assertThat(get("/healthz", "Authorization: Bearer schlüssel").status()).isEqualTo(200);
+        assertThat(get("/metrics", "Authorization: Bearer schlüssel").status()).isEqualTo(200);
     }
 
     @Test
@@ -263,11 +268,11 @@ class AdminServerTest {
 
     @Test
     void requestsOnOneConnectionAreAnsweredInOrderAndTheirBodiesIgnored() throws Exception {
-        start(null);
-        String answers = exchange("GET /api/v1/status HTTP/1.1\r\n\r\n"
-                + "POST /metrics HTTP/1.1\r\nContent-Length: 5\r\n\r\nhello"
-                + "GET /metrics HTTP/1.1\r\n\r\n"
-                + "GET /healthz HTTP/1.1\r\nConnection: close\r\n\r\n");
+        start(TOKEN);
+        String answers = exchange("GET /api/v1/status HTTP/1.1\r\n" + BEARER + "\r\n\r\n"
+                + "POST /metrics HTTP/1.1\r\n" + BEARER + "\r\nContent-Length: 5\r\n\r\nhello"
+                + "GET /metrics HTTP/1.1\r\n" + BEARER + "\r\n\r\n"
+                + "GET /healthz HTTP/1.1\r\n" + BEARER + "\r\nConnection: close\r\n\r\n");
         assertThat(answers)
                 .containsSubsequence("\"version\"", "only GET, HEAD\n", "scrimp_routes 3.0\n", "\r\n\r\nok\n")
                 .containsOnlyOnce("HTTP/1.1 405");
@@ -314,7 +319,7 @@ class AdminServerTest {
     void aPublicAddressAcceptsAnyHostNameWithTheToken() throws Exception {
         server =
                 TestAdminServer.start(new AdminSettings(new InetSocketAddress("0.0.0.0", 0), "t", List::of), sources());
-        assertThat(ask("GET", "/healthz", "Host: lb.example.com", "Authorization: Bearer t")
+        assertThat(ask("GET", "/metrics", "Host: lb.example.com", "Authorization: Bearer t")
                         .status())
                 .isEqualTo(200);
     }
@@ -366,26 +371,26 @@ class AdminServerTest {
 
     @Test
     void resourcesGetTheDecodedPartsOfPathAndQuery() throws Exception {
-        start(null);
-        assertThat(get("/api/v1/things/a%20b%2Fc?as=x%26y").body()).isEqualTo("a b/c x&y\n");
-        assertThat(get("/api/v1/things/").status()).isEqualTo(404);
-        assertThat(get("/api/v1/things/a/b").status()).isEqualTo(404);
+        start(TOKEN);
+        assertThat(get("/api/v1/things/a%20b%2Fc?as=x%26y", BEARER).body()).isEqualTo("a b/c x&y\n");
+        assertThat(get("/api/v1/things/", BEARER).status()).isEqualTo(404);
+        assertThat(get("/api/v1/things/a/b", BEARER).status()).isEqualTo(404);
     }
 
     @Test
     void unencodedBytesInAQueryMeanTheSameAsEncodedBytes() throws Exception {
-        start(null);
-        assertThat(get("/api/v1/things/a?as=üхà").body()).isEqualTo("a üхà\n");
+        start(TOKEN);
+        assertThat(get("/api/v1/things/a?as=üхà", BEARER).body()).isEqualTo("a üхà\n");
     }
 
     @Test
-    void aLocalUserWithoutATokenReadsButChangesNothing() throws Exception {
+    void aLocalUserWithoutATokenNeitherReadsNorChanges() throws Exception {
         start(null);
-        assertThat(get("/api/v1/things/a").status()).isEqualTo(200);
         for (String path : List.of("/api/v1/things/a", "/api/v1/offers")) {
-            for (Answer answer : List.of(put(path, "{}"), put(path, "{}", "Authorization: Bearer invented"))) {
+            for (Answer answer :
+                    List.of(get(path), put(path, "{}"), put(path, "{}", "Authorization: Bearer invented"))) {
                 assertThat(answer.status()).as(path).isEqualTo(401);
-                assertThat(answer.body()).startsWith("changes require a token or the Unix socket");
+                assertThat(answer.body()).contains("send a token", "Unix socket");
             }
         }
     }
@@ -418,17 +423,17 @@ class AdminServerTest {
 
     @Test
     void otherMethodsAreRefusedWithThoseThatAreAllowed() throws Exception {
-        start(null);
-        Answer answer = ask("DELETE", "/api/v1/things/a", "Host: 127.0.0.1");
+        start(TOKEN);
+        Answer answer = ask("DELETE", "/api/v1/things/a", BEARER, "Host: 127.0.0.1");
         assertThat(answer.status()).isEqualTo(405);
         assertThat(answer.head()).containsIgnoringCase("allow: GET, HEAD, PUT");
     }
 
     @Test
     void aPlusSignInAPathIsNoSpaceAndControlCharactersAreNotFound() throws Exception {
-        start(null);
-        assertThat(get("/api/v1/things/a+b?as=c+d").body()).isEqualTo("a+b c d\n");
-        assertThat(get("/api/v1/things/a%0Aforged").status()).isEqualTo(404);
+        start(TOKEN);
+        assertThat(get("/api/v1/things/a+b?as=c+d", BEARER).body()).isEqualTo("a+b c d\n");
+        assertThat(get("/api/v1/things/a%0Aforged", BEARER).status()).isEqualTo(404);
     }
 
     @Test
@@ -485,7 +490,7 @@ class AdminServerTest {
     @Test
     void strangersLearnNothingButThePublicPages() throws Exception {
         start("s3cret-0123456789");
-        for (String path : List.of("/healthz", "/api/v1/things/a", "/api/v1/status", "/nothing")) {
+        for (String path : List.of("/metrics", "/api/v1/things/a", "/api/v1/status", "/nothing")) {
             assertThat(get(path).status()).as(path).isEqualTo(401);
         }
         assertThat(get("/").status()).isEqualTo(200);
@@ -494,15 +499,15 @@ class AdminServerTest {
 
     @Test
     void pagesOfOtherSitesCanOnlyLinkToTheAdminAddress() throws Exception {
-        start(null);
-        assertThat(get("/api/v1/status", "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: no-cors")
+        start(TOKEN);
+        assertThat(get("/api/v1/status", BEARER, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: no-cors")
                         .status())
                 .isEqualTo(403);
-        String[] link = {"Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: document"};
+        String[] link = {BEARER, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: document"};
         assertThat(get("/api/v1/status", link).status()).isEqualTo(200);
-        String[] frame = {"Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: iframe"};
+        String[] frame = {BEARER, "Sec-Fetch-Site: cross-site", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Dest: iframe"};
         assertThat(get("/api/v1/status", frame).status()).isEqualTo(403);
-        assertThat(get("/api/v1/status", "Sec-Fetch-Site: same-origin", "Sec-Fetch-Mode: cors")
+        assertThat(get("/api/v1/status", BEARER, "Sec-Fetch-Site: same-origin", "Sec-Fetch-Mode: cors")
                         .status())
                 .isEqualTo(200);
     }
@@ -520,6 +525,29 @@ class AdminServerTest {
     void onlyPagesOfTheAdminAddressCanChangeSomething(String header, int status) throws Exception {
         start(TOKEN);
         assertThat(put("/api/v1/things/a", "{}", header, BEARER).status()).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "127.0.0.1, 127.0.0.1, 9494, true",
+        "127.0.0.1, 0.0.0.0, 9494, true",
+        "127.0.0.1, 127.0.0.1, 9495, false",
+        "127.0.0.1, 127.0.0.7, 9494, false",
+        "0.0.0.0, 127.0.0.7, 9494, true",
+        "0.0.0.0, 192.0.2.1, 9494, false"
+    })
+    void theOwnAddressIsRecognizedAsAnEndpointInEverySpelling(String bound, String host, int port, boolean expected)
+            throws Exception {
+        var isAdmin = AdminServer.endpointsAt(() -> Optional.of(new InetSocketAddress(bound, 9494)));
+        byte[] mapped = ByteBuffer.allocate(16)
+                .putLong(0)
+                .putInt(0xffff)
+                .put(InetAddress.getByName(host).getAddress())
+                .array();
+
+        assertThat(isAdmin.test(new InetSocketAddress(host, port))).isEqualTo(expected);
+        assertThat(isAdmin.test(new InetSocketAddress(Inet6Address.getByAddress(null, mapped, 0), port)))
+                .isEqualTo(expected);
     }
 
     private Answer put(String path, String body, String... headers) throws IOException {

@@ -29,7 +29,7 @@ class AuthenticationTest {
     private final FailedLoginLimiter wrong = new FailedLoginLimiter(logLines::add, () -> time.toNanos());
 
     private Authentication authentication(@Nullable String adminToken, ApiTokenKey... keys) {
-        return new Authentication(adminToken, Caller.LOCAL, () -> List.of(keys), wrong, () -> NOW);
+        return new Authentication(adminToken, Caller.ANYBODY, () -> List.of(keys), wrong, () -> NOW);
     }
 
     private static String token(Access access, Instant expires) {
@@ -65,11 +65,10 @@ class AuthenticationTest {
     }
 
     @Test
-    void withoutAnAdminTokenEverybodyIsLocal() throws Exception {
+    void withoutAnAdminTokenNobodyGetsAccess() throws Exception {
         Authentication open = authentication(null, KEY);
-        assertThat(open.identify(List.of(), client("127.0.0.1")))
-                .isEqualTo(new Caller("local", Access.OPERATE, Claims.UNLIMITED));
-        assertThat(caller(open, "whatever").name()).isEqualTo("local");
+        assertThat(open.identify(List.of(), client("127.0.0.1"))).isEqualTo(Caller.ANYBODY);
+        assertThat(caller(open, "whatever")).isEqualTo(Caller.ANYBODY);
     }
 
     @Test
@@ -78,7 +77,7 @@ class AuthenticationTest {
         Caller alice = new Caller("alice", Access.ANNOUNCE, CLAIMS, KEY.credentialOf(token), false);
         assertThat(caller(authentication(STRONG, KEY), token)).isEqualTo(alice);
         assertThat(caller(authentication(null, KEY), token))
-                .as("also where none is needed")
+                .as("also without an admin-token")
                 .isEqualTo(alice);
         assertThat(caller(authentication(STRONG, ApiTokenKey.of(ClusterSecret.generate()), KEY), token))
                 .as("signed with previous-cluster-secret")

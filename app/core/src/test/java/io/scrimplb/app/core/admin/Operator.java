@@ -17,7 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Uses an admin API as the user of its process. Like a command, it repeats a refused change at the Unix socket. */
+/** Uses an admin API as the user of its process. Like a command, it repeats a refused request at the Unix socket. */
 public final class Operator {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminPorts;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
@@ -20,8 +19,6 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -174,7 +171,7 @@ class ProcessSearchTest {
         // As if the refusal had come through an SSH tunnel, and named the socket of an unrelated local process.
         Files.writeString(state.resolve("admin-lb/address"), "127.0.0.1:1");
         assertThat(who(client).status()).isEqualTo(401);
-        assertThat(client.get("/api/v1/owner", PATIENCE).status()).isEqualTo(403);
+        assertThat(client.get("/api/v1/owner", PATIENCE).status()).isEqualTo(401);
     }
 
     /** Runs Python as the user nobody, and keeps its sockets open. */
@@ -235,17 +232,6 @@ class ProcessSearchTest {
 
         assertThat(search.one()).isEmpty();
         assertThat(search.places()).contains("it belongs to the user");
-    }
-
-    @Test
-    void aStrangerCannotMarkAnApplicationAsAnAdminAddress() throws Exception {
-        try (ServerSocket application = new ServerSocket(0)) {
-            int port = application.getLocalPort();
-            stranger("s = socket(AF_INET, SOCK_DGRAM); s.connect(('127.83.67.76', %d))".formatted(port));
-
-            assertThat(new AdminPorts(Optional::empty).contains(new InetSocketAddress("127.0.0.1", port)))
-                    .isFalse();
-        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,18 +10,19 @@ import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.access.auth.CookieClient.Reply;
 import io.scrimplb.app.access.auth.oidc.TestProvider;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -175,11 +177,9 @@ class OidcLoginTest {
 
     private String admin(String path) throws IOException {
         int adminPort = balancer.adminAddress().orElseThrow().getPort();
-        try (InputStream in = URI.create("http://127.0.0.1:" + adminPort + "/api/v1/" + path)
-                .toURL()
-                .openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        }
+        return AdminClient.named(new HostPort("127.0.0.1", adminPort), Optional.empty())
+                .get("/api/v1/" + path, PATIENCE)
+                .body();
     }
 
     @Test

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.condition.OS;
 
 /** What {@code scrimp doctor} prints and returns. */
 class DoctorCommandTest {
-    private final Map<String, String> environment = new HashMap<>();
+    private static final String TOKEN = "a-token-that-nobody-guesses";
+
+    private final Map<String, String> environment = new HashMap<>(Map.of("SCRIMP_ADMIN_TOKEN", TOKEN));
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
 
@@ -65,7 +67,7 @@ class DoctorCommandTest {
     private int ask(String checks) throws Exception {
         byte[] answer = ("{\"role\":\"lb\",\"checks\":[" + checks + "]}").getBytes(StandardCharsets.UTF_8);
         try (AdminServer server = TestAdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null, List::of),
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 
 /** {@code scrimp explain} with a proxy and the admin address before it. */
 class ExplainCommandTest {
+    private static final String TOKEN = "a-token-that-nobody-guesses";
     private static final InetSocketAddress ANY_PORT = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
     private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1));
@@ -80,7 +81,7 @@ class ExplainCommandTest {
                 List.of(),
                 List.of());
         server = TestAdminServer.start(
-                new AdminSettings(ANY_PORT, null, List::of),
+                new AdminSettings(ANY_PORT, TOKEN, List::of),
                 new AdminSources(
                         List::of,
                         page -> {},
@@ -104,7 +105,7 @@ class ExplainCommandTest {
         line.addAll(List.of(arguments));
         return new ScrimpProgram(
                         new DefaultRoleRunner(new PrintWriter(out)),
-                        Map.of(),
+                        Map.of("SCRIMP_ADMIN_TOKEN", TOKEN),
                         List.of(),
                         new PrintWriter(out, true),
                         new PrintWriter(err, true),

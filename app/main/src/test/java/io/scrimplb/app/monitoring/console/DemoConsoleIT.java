@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @Tag(Part.BROWSERS)
 class DemoConsoleIT {
     @Test
-    void aLocalUserOnlyLooksAndTheLinkOfTheDemoMakesAnOperator() throws Exception {
+    void aLocalUserMustLogInAndTheLinkOfTheDemoMakesAnOperator() throws Exception {
         StringWriter said = new StringWriter();
         try (Browser browser = Browser.start();
                 Demo demo = Demo.startOnAnyPorts(new PrintWriter(said))) {
@@ -23,8 +23,6 @@ class DemoConsoleIT {
             assertThat(link.find()).isTrue();
 
             browser.open(link.group(2));
-            browser.awaitText("footer", "You are local (viewer)");
-            browser.click("footer a");
             browser.awaitText("#login", "scrimp console");
 
             browser.open(link.group(1));

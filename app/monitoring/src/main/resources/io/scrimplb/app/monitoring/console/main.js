@@ -89,8 +89,7 @@ function Console({ session, route, onLogOut }) {
     <footer>
       <span>${site && !lost && `Live from ${site.self}. `}You are ${session.name} (${session.role}).</span>
       <${ThemeButton} />
-      ${session.ways ? html`<a href="#/login">Log in to make changes</a>`
-    : html`<button type="button" class="link" onClick=${onLogOut}>Log out</button>`}
+      <button type="button" class="link" onClick=${onLogOut}>Log out</button>
     </footer>
     <${Notice} />`;
 }
@@ -100,7 +99,7 @@ async function logIn({ token, ...credentials }) {
   forgetToken();
   keepToken(token ?? (await send('POST', 'session', credentials)).token, token == null);
   const session = await read('session').catch(error => ({ error }));
-  if (session.name && !session.ways) return session;
+  if (session.name) return session;
   forgetToken();
   throw session.error ?? new Error('The token is wrong, or has expired.');
 }
@@ -169,14 +168,8 @@ function Root() {
   }, [ticket]);
 
   if (!session || ticket) return null;
-  // A local user may look without a login, and so has both a name and ways to log in.
-  const wantsLogin = session.ways && route.parts[0] === 'login';
-  const enter = known => {
-    if (wantsLogin) location.hash = '#/';
-    setSession(known);
-  };
-  return session.name && !wantsLogin ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
-    : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${enter} />`;
+  return session.name ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
+    : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${setSession} />`;
 }
 
 render(html`<${Root} />`, document.getElementById('console'));

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.admin.AdminPorts;
+import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.core.api.ConfigResources;
 import io.scrimplb.app.core.api.CredentialResources;
@@ -171,7 +171,7 @@ public final class BalancerCore {
         this.access = new AccessControl(credentials, identity, roster, cluster::joined);
         this.admin =
                 new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
-        proxy.refuseEndpoints(new AdminPorts(admin::address)::contains);
+        proxy.refuseEndpoints(AdminServer.endpointsAt(admin::address));
 
         // ---- Routing
         this.registry = new Registry(

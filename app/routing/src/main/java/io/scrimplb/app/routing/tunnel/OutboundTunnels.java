@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.core.admin.AdminPorts;
+import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -69,14 +69,14 @@ public final class OutboundTunnels implements AutoCloseable {
             Supplier<Optional<InetSocketAddress>> admin) {
         this.port = port;
         this.agent = new TunnelAgent(port::secure, destinations);
-        agent.refuseEndpoints(new AdminPorts(admin)::contains);
+        agent.refuseEndpoints(AdminServer.endpointsAt(admin));
     }
 
     /** Creates the tunnels of a backend, which lead to its applications. */
     public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
         this.port = port;
         this.agent = new TunnelAgent(port::secure, asked -> destination(asked, applications));
-        agent.refuseEndpoints(new AdminPorts(applications::admin)::contains);
+        agent.refuseEndpoints(AdminServer.endpointsAt(applications::admin));
         agent.loops().dialer().addLocalEndpoints(applications);
     }
 

@@ -101,8 +101,8 @@ components:
       type: http
       scheme: bearer
       description: >-
-        The admin-token, or a token that 'scrimp token create' printed. Not needed at the Unix socket, or to read from a loopback address without an
-        admin-token, unless a proxy has forwarded the request. x-role names the role that a request needs; an operator may do everything.
+        The admin-token, or a token that 'scrimp token create' printed. Not needed at the Unix socket.
+        x-role names the role that a request needs; an operator may do everything.
   parameters:
     DryRun:
       name: dry-run
