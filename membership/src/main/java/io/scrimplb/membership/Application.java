@@ -39,7 +39,8 @@ public record Application(
 
         @JsonUnwrapped ApplicationOptions options,
         @Nullable Branch branch,
-        @Nullable NamedEndpoint endpoint) {
+        @Nullable NamedEndpoint endpoint,
+        Origin origin) {
     /**
      * The port value of an application that does not listen anywhere, such as one whose requests the load balancer
      * answers itself.
@@ -79,7 +80,8 @@ public record Application(
                 DEFAULT_WEIGHT,
                 ApplicationOptions.NONE,
                 null,
-                null);
+                null,
+                Origin.UNKNOWN);
     }
 
     /** Returns whether the application listens on a port. */
@@ -110,7 +112,8 @@ public record Application(
                 0,
                 ApplicationOptions.NONE,
                 branch,
-                NamedEndpoint.of("[closed]" + number, null).asClosed());
+                NamedEndpoint.of("[closed]" + number, null).asClosed(),
+                origin);
     }
 
     /** Returns whether this is a placeholder that only reserves routes and serves no requests; see {@link #closed}. */
@@ -120,7 +123,7 @@ public record Application(
 
     /** Returns whether the application is defined by container labels. */
     public boolean isContainer() {
-        return endpoint != null && endpoint.createdMillis() != 0;
+        return origin.kind() == Origin.Kind.CONTAINER || (endpoint != null && endpoint.createdMillis() != 0);
     }
 
     /** Returns whether both applications have the same listen port, protocol, domains and paths. */
@@ -180,7 +183,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withDomains(List<String> domains) {
@@ -195,7 +199,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withPaths(List<String> paths) {
@@ -210,7 +215,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withListenPort(@Nullable Integer listenPort) {
@@ -225,7 +231,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withPort(int applicationPort) {
@@ -240,7 +247,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withProtocol(ApplicationProtocol protocol) {
@@ -255,7 +263,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withVersion(@Nullable String version) {
@@ -270,7 +279,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withWeight(int weight) {
@@ -285,7 +295,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withOptions(ApplicationOptions options) {
@@ -300,7 +311,8 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     public Application withBranch(@Nullable Branch branch) {
@@ -315,12 +327,29 @@ public record Application(
                 weight,
                 options,
                 branch,
-                endpoint);
+                endpoint,
+                origin);
     }
 
     /** Returns a copy with the given application port and named endpoint. */
     public Application at(int port, @Nullable NamedEndpoint other) {
         return new Application(
-                name, domains, paths, listenPort, port, protocol, version, weight, options, branch, other);
+                name, domains, paths, listenPort, port, protocol, version, weight, options, branch, other, origin);
+    }
+
+    public Application withOrigin(Origin origin) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                applicationPort,
+                protocol,
+                version,
+                weight,
+                options,
+                branch,
+                endpoint,
+                origin);
     }
 }

@@ -14,13 +14,15 @@ import org.jspecify.annotations.Nullable;
  * @param weight their total weight, 0 to 1,000,000,000
  * @param state their health
  * @param tenant the permissions of the tenant that owns the application, or null if the child's operator owns it
+ * @param accessHash the hash of the access filters that the child applies, or an empty string if it applies none
  */
 public record Branch(
         List<String> path,
         int endpoints,
         int weight,
         State state,
-        @Nullable Claims tenant) {
+        @Nullable Claims tenant,
+        String accessHash) {
 
     /** The health of endpoints, from best to worst. */
     public enum State {
@@ -58,5 +60,10 @@ public record Branch(
         String name = loadBalancer.name().replaceAll("[^A-Za-z0-9._-]", "_");
         String id = loadBalancer.id().replace("-", "");
         return name.substring(0, Math.min(name.length(), 63)) + "-" + id.substring(0, Math.min(id.length(), 12));
+    }
+
+    /** Creates the branch of an application without access filters. */
+    public Branch(List<String> path, int endpoints, int weight, State state, @Nullable Claims tenant) {
+        this(path, endpoints, weight, state, tenant, "");
     }
 }

@@ -15,6 +15,7 @@ import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
 import io.scrimplb.membership.ApplicationOptions.Rewrites;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonBindingException;
 import java.util.List;
@@ -64,6 +65,9 @@ final class ApplicationJson {
         }
         if (!object.hasNonNull("weight")) {
             object.put("weight", DEFAULT_WEIGHT);
+        }
+        if (!object.hasNonNull("origin")) {
+            object.set("origin", BINDING.toTree(Origin.UNKNOWN));
         }
         Application application;
         try {

@@ -14,7 +14,9 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -164,6 +166,50 @@ public final class ApplicationDefaults {
                     ? Optional.empty()
                     : Optional.of(JsonText.of(new Mapping(all.origin(), announced)));
         });
+    }
+
+    /** Returns the effective settings of an application, or empty if some of its filters are unreadable. */
+    public Optional<ApplicationSettings> of(Application application) {
+        return of(application.name(), application.options().settings(), refusal -> {});
+    }
+
+    /** Returns the application's settings for a parent load balancer. */
+    public Optional<String> forParents(Application application) {
+        return forParents(application.name(), application.options().settings());
+    }
+
+    /** Returns the filters of the application's own definition, except those that its override removes. */
+    public List<FilterSpec> ownFilters(Application application) {
+        return filters(own(application));
+    }
+
+    /** Returns a stable hash of the access filters among {@link #ownFilters}, or an empty string if there are none. */
+    public String ownAccessHash(Application application) {
+        return accessHash(own(application));
+    }
+
+    /** Returns a stable hash of the access filters in an override, or an empty string if there are none. */
+    public String overrideAccessHash(String name) {
+        return accessHash(overrides.getOrDefault(name, SettingsDocument.NONE).written());
+    }
+
+    private Mapping own(Application application) {
+        Mapping own = BUILT_IN.merged("", application.options().settings(), ValueOrigin.DEFAULT, refusal -> {})
+                .orElse(Mapping.empty(ValueOrigin.DEFAULT));
+        return SettingsLayers.withoutFilters(
+                own,
+                overrides
+                        .getOrDefault(application.name(), SettingsDocument.NONE)
+                        .removedFilters());
+    }
+
+    private static List<FilterSpec> filters(Mapping settings) {
+        return SettingsSchema.toSettings(read(settings, SettingsSchema.MERGED, new ProblemList()))
+                .filters();
+    }
+
+    private static String accessHash(Mapping settings) {
+        return AccessHash.of(settings);
     }
 
     private static boolean decidesCompression(Mapping settings) {
