@@ -117,6 +117,16 @@ public interface Membership extends MessageSender, AutoCloseable {
         return List.of();
     }
 
+    /**
+     * Moves the cluster port to another local address, and logs an error if that fails. The port number, the advertised
+     * address and open connections stay. Blocks briefly.
+     *
+     * @throws IllegalStateException if the cluster has no secret
+     */
+    default void listenOn(InetAddress address) {
+        throw new IllegalStateException("the cluster has no secret");
+    }
+
     /** Returns the counters accumulated since startup. */
     MembershipStats stats();
 

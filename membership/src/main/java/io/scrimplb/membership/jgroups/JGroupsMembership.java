@@ -208,6 +208,14 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
+    public void listenOn(InetAddress address) {
+        if (network.trust().isEmpty()) {
+            throw new IllegalStateException("the cluster has no secret");
+        }
+        network.listenOn(address);
+    }
+
+    @Override
     public boolean joined() {
         return joined.isDone();
     }

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterPort {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterPort.class);
     /** Size of the kernel's accept queue. */
-    private static final int BACKLOG = 128;
+    private static final int BACKLOG = 1024;
 
     private static final int MAX_PORT = 65_535;
 
@@ -51,6 +52,31 @@ final class ClusterPort {
             failure = bound.cause();
         }
         throw refused(spec, last, failure);
+    }
+
+    /**
+     * Replaces a listening channel with one at another address and the same port. Blocks briefly.
+     *
+     * @return the new channel, which listens at the old address if the new one cannot be bound
+     */
+    static Channel rebind(Channel server, InetAddress address, Consumer<Channel> accepted) {
+        InetSocketAddress old = (InetSocketAddress) server.localAddress();
+        EventLoop loop = server.eventLoop();
+        server.close().awaitUninterruptibly();
+        // The JDK releases the port only when the event loop next polls its selector.
+        loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
+        ChannelFuture bound = bind(new InetSocketAddress(address, old.getPort()), loop, accepted);
+        if (!bound.isSuccess()) {
+            LOG.error(
+                    "other machines cannot join, because cluster port {} cannot be bound on {}: stop the program that"
+                            + " uses the port, or set 'port' to a different value, and restart",
+                    old.getPort(),
+                    address.getHostAddress());
+            bound.channel().close();
+            bound = bind(old, loop, accepted);
+        }
+        bound.channel().config().setAutoRead(true);
+        return bound.channel();
     }
 
     private static ChannelFuture bind(InetSocketAddress at, EventLoop loop, Consumer<Channel> accepted) {

@@ -6,6 +6,7 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -37,7 +38,7 @@ final class HandshakeLimit<C> {
 
     private final int limit;
     private final Map<C, Source> sources = new HashMap<>();
-    private final Map<Source, EnumMap<Stage, Deque<C>>> waiting = new HashMap<>();
+    private final Map<Source, EnumMap<Stage, Deque<C>>> waiting = new LinkedHashMap<>();
 
     /**
      * Creates a limiter.
@@ -128,7 +129,8 @@ final class HandshakeLimit<C> {
         return count;
     }
 
-    private static Object prefix(InetAddress from) {
+    /** Returns a key that is equal for addresses that count as one source. */
+    static Object prefix(InetAddress from) {
         byte[] bytes = from.getAddress();
         if (bytes.length == IPV4_BYTES) {
             return from;

@@ -52,7 +52,7 @@ public final class MemberNetwork implements AutoCloseable {
     private final EventLoop loop;
     private final TlsHandshakes handshakes;
     private final Optional<TrustMonitor> trust;
-    private final Channel server;
+    private volatile Channel server;
     private final ControlMessage.Self self;
     private final ExtendedUUID address;
     private final Connections connections;
@@ -212,6 +212,13 @@ public final class MemberNetwork implements AutoCloseable {
         }
     }
 
+    /** Moves the cluster port to another local address. Must not be called on the event loop. */
+    public synchronized void listenOn(InetAddress local) {
+        if (!connections.closing()) {
+            server = ClusterPort.rebind(server, local, this::accepted);
+        }
+    }
+
     /** Returns this member's JGroups address. */
     public ExtendedUUID address() {
         return address;
@@ -286,7 +293,7 @@ public final class MemberNetwork implements AutoCloseable {
      * called on the event loop.
      */
     @Override
-    public void close() {
+    public synchronized void close() {
         connections.beginToClose();
         watch.close();
         try {

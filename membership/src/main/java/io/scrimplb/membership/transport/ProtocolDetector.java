@@ -78,9 +78,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 return;
             }
             if (tunnels != null && !connection.dialled()) {
-                // The TLS handler is expensive, so it is not created until the peer's first bytes arrive. Silent
-                // connections then use almost no memory.
-                ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server(MAX_BYTES));
+                ctx.pipeline().addAfter(ctx.name(), null, tunnels.server());
             }
         }
         ctx.fireChannelRead(msg);

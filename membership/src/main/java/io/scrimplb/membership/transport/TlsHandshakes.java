@@ -47,6 +47,7 @@ final class TlsHandshakes implements AutoCloseable {
     private final @Nullable Credentials credentials;
     private final ThreadPoolExecutor serverThreads = threads(SERVER_THREADS);
     private final ThreadPoolExecutor clientThreads = threads(CLIENT_THREADS);
+    private final HandshakeQueue queue = new HandshakeQueue(SERVER_THREADS);
 
     /**
      * Creates an instance.
@@ -92,12 +93,13 @@ final class TlsHandshakes implements AutoCloseable {
         return handler(credentials().clientEngine(PROTOCOLS), clientThreads);
     }
 
-    SslHandler server() {
-        return server(credentials().serverEngine(PROTOCOLS));
+    SslHandler server(Executor computations) {
+        return handler(credentials().serverEngine(PROTOCOLS), computations);
     }
 
-    SslHandler server(SSLEngine engine) {
-        return handler(engine, serverThreads);
+    /** Returns the handler that guards the handshake of an incoming connection. */
+    IncomingHandshake incoming(IncomingHandshake.TlsChoice choice) {
+        return new IncomingHandshake(queue, serverThreads, choice);
     }
 
     VerifiedMember proofOf(SSLSession session) throws TrustException {
@@ -131,7 +133,7 @@ final class TlsHandshakes implements AutoCloseable {
         }
     }
 
-    private static SslHandler handler(SSLEngine engine, Executor threads) {
+    static SslHandler handler(SSLEngine engine, Executor threads) {
         SslHandler handler = new SslHandler(engine, threads) {
             /**
              * Ignores handshake errors that occur after the peer has disconnected. Netty would otherwise log a stack

@@ -5,10 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.handler.ssl.SslClientHelloHandler;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.Future;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelPort;
@@ -20,8 +17,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -67,8 +64,8 @@ final class Tunnels implements TunnelPort {
     }
 
     /** Returns the handler that sets up TLS on an incoming connection. */
-    ChannelHandler server(int maxHelloBytes) {
-        return new EngineChoice(maxHelloBytes);
+    ChannelHandler server() {
+        return handshakes.incoming(this::chooseTls);
     }
 
     /**
@@ -104,45 +101,24 @@ final class Tunnels implements TunnelPort {
     }
 
     /**
-     * Tunnels, enrollments and cluster traffic share one port but need different TLS settings. This handler tells them
+     * Tunnels, enrollments and cluster traffic share one port but need different TLS settings. This method tells them
      * apart by the client's ALPN protocol name.
      *
      * <p>We search the ClientHello for the name without parsing it. At worst, a false match makes that handshake fail.
      */
-    private final class EngineChoice extends SslClientHelloHandler<String> {
-        EngineChoice(int maxHelloBytes) {
-            super(maxHelloBytes);
+    private @Nullable SslHandler chooseTls(ByteBuf hello, Executor computations) throws SSLException {
+        if (contains(hello, TunnelTls.PROTOCOL)) {
+            return taker == null ? null : TlsHandshakes.handler(TunnelTls.server(credentials), computations);
         }
+        if (contains(hello, EnrollmentClient.PROTOCOL)) {
+            return trust.enrollments() == null
+                    ? null
+                    : TlsHandshakes.handler(credentials.enrollmentEngine(), computations);
+        }
+        return handshakes.server(computations);
+    }
 
-        @Override
-        protected Future<String> lookup(ChannelHandlerContext ctx, @Nullable ByteBuf hello) {
-            return ctx.executor()
-                    .newSucceededFuture(Stream.of(TunnelTls.PROTOCOL, EnrollmentClient.PROTOCOL)
-                            .filter(name -> hello != null && ByteBufUtil.indexOf(bytes(name), hello) >= 0)
-                            .findFirst()
-                            .orElse(ControlCodec.APPLICATION_PROTOCOL));
-        }
-
-        private static ByteBuf bytes(String name) {
-            return Unpooled.wrappedBuffer(name.getBytes(StandardCharsets.US_ASCII));
-        }
-
-        @Override
-        protected void onLookupComplete(ChannelHandlerContext ctx, Future<String> protocol) throws SSLException {
-            BiConsumer<String, Channel> to = taker;
-            SslHandler tls = switch (protocol.getNow()) {
-                case TunnelTls.PROTOCOL -> to == null ? null : handshakes.server(TunnelTls.server(credentials));
-                case EnrollmentClient.PROTOCOL ->
-                    trust.enrollments() == null ? null : handshakes.server(credentials.enrollmentEngine());
-                default -> handshakes.server();
-            };
-            if (tls == null) {
-                // The client wants a tunnel or an enrollment, but no handler is registered for that. Close the
-                // connection without logging, since this is normal while the load balancer is starting.
-                ctx.close();
-            } else {
-                ctx.pipeline().replace(this, TlsHandshakes.HANDLER, tls);
-            }
-        }
+    private static boolean contains(ByteBuf hello, String protocol) {
+        return ByteBufUtil.indexOf(Unpooled.wrappedBuffer(protocol.getBytes(StandardCharsets.US_ASCII)), hello) >= 0;
     }
 }

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 record ChainVerifier(List<ClusterAuthority> trusted) {
     private static final int MAX_CHAIN = 2;
+    /** Limits the names and standard extensions, which take many times their size once the JDK has parsed them. */
+    private static final int MAX_BYTES_WITHOUT_GRANT = 512;
     /** X.509 version 3, as reported by the JDK. */
     private static final int VERSION = 3;
 
@@ -46,13 +48,8 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         if (chain == null || chain.length == 0) {
             throw malformed("the peer presented no certificate");
         }
-        if (chain.length > MAX_CHAIN) {
-            throw malformed("the peer presented " + chain.length + " certificates, but the limit is " + MAX_CHAIN);
-        }
         // Check the format first, because verifying signatures is expensive.
-        for (X509Certificate certificate : chain) {
-            checkForm(certificate);
-        }
+        checkForm(chain);
         X509Certificate member = chain[0];
         X509Certificate top = chain[chain.length - 1];
         ClusterAuthority authority = authorityOf(top);
@@ -136,10 +133,23 @@ record ChainVerifier(List<ClusterAuthority> trusted) {
         }
     }
 
+    static void checkForm(X509Certificate[] chain) throws TrustException {
+        if (chain.length > MAX_CHAIN) {
+            throw malformed("the peer presented " + chain.length + " certificates, but the limit is " + MAX_CHAIN);
+        }
+        for (X509Certificate certificate : chain) {
+            checkForm(certificate);
+        }
+    }
+
     static void checkForm(X509Certificate certificate) throws TrustException {
         try {
             if (certificate.getEncoded().length > GrantExtension.MAX_CERTIFICATE_BYTES) {
                 throw malformed("its certificate has more than " + GrantExtension.MAX_CERTIFICATE_BYTES + " bytes");
+            }
+            byte[] grant = certificate.getExtensionValue(GrantExtension.OID);
+            if (certificate.getEncoded().length - (grant == null ? 0 : grant.length) > MAX_BYTES_WITHOUT_GRANT) {
+                throw malformed("its certificate was not issued by a Scrimp LB cluster");
             }
         } catch (CertificateEncodingException e) {
             throw malformed("its certificate cannot be read");

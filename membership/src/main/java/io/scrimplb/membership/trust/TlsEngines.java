@@ -70,7 +70,7 @@ final class TlsEngines {
     static final class AnyKey implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String authType) throws TrustException {
-            ChainVerifier.checkForm(chain[0]);
+            ChainVerifier.checkForm(chain);
         }
 
         @Override

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ProtocolDetectorTest {
-    private static MemberNetwork network(boolean secured) throws Exception {
+    static MemberNetwork network(boolean secured) throws Exception {
         return MemberNetwork.open(
                 new MembershipSpec(
                         "test",
@@ -72,11 +72,10 @@ class ProtocolDetectorTest {
     void handshakeOverTheByteLimitIsClosed() throws Exception {
         try (MemberNetwork network = network(true);
                 RawPeer peer = RawPeer.plain(network.advertised())) {
-            byte[] record = new byte[16_389];
-            System.arraycopy(new byte[] {22, 3, 1, 0x40, 0, 1, 0x0f, 0, 0}, 0, record, 0, 9);
-            for (int i = 0; i < 3; i++) {
-                peer.bytes(record);
-            }
+            // A record that never becomes complete is not seen by the TLS library.
+            byte[] record = new byte[ProtocolDetector.MAX_BYTES + 1];
+            System.arraycopy(new byte[] {21, 3, 3, -1, -1}, 0, record, 0, 5);
+            peer.bytes(record);
             assertThat(peer.closes(3_000)).isTrue();
             assertThat(network.refusedConnections()).isEqualTo(1);
         }

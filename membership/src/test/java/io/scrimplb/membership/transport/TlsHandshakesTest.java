@@ -15,7 +15,7 @@ final class TlsHandshakesTest {
     @Test
     void aStepThatFailsAfterTheConnectionHasEndedIsNotReported() throws Exception {
         try (TlsHandshakes handshakes = new TlsHandshakes(Credentials.of(ClusterSecret.generate(), null))) {
-            SslHandler tls = handshakes.server();
+            SslHandler tls = handshakes.server(Runnable::run);
             EmbeddedChannel channel = new EmbeddedChannel(tls);
             ChannelHandlerContext context = channel.pipeline().context(tls);
             channel.finishAndReleaseAll();

@@ -16,7 +16,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.tls.Hellos;
+import io.scrimplb.testing.Hellos;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

@@ -228,6 +228,34 @@ class InvitationIT {
         assertThat(isServed("lb1", "web")).isFalse();
     }
 
+    @Test
+    void theClusterPortListensOnlyOnLoopbackUntilAnotherMachineIsExpected() throws Exception {
+        start("lb1", "lb").awaitLog("load balancer ready");
+        command("lb1", "token", "create", "--role", "viewer", "--name", "anna");
+        assertThat(clusterSocket()).contains("127.0.0.1");
+
+        command("lb1", "token", "create");
+        assertThat(clusterSocket()).containsAnyOf("*:" + CLUSTER_PORT, "0.0.0.0:" + CLUSTER_PORT);
+
+        stop("lb1 lb");
+        start("lb1", "lb").awaitLog("load balancer ready");
+        assertThat(clusterSocket()).containsAnyOf("*:" + CLUSTER_PORT, "0.0.0.0:" + CLUSTER_PORT);
+    }
+
+    @Test
+    void aLocalBackendMayNameThePublicAddressOfANewLoadBalancer() throws Exception {
+        rig.applications(HomeServer.class, fabric, "lb1", "127.0.0.1", "8081");
+        start("lb1", "lb").awaitLog("load balancer ready");
+
+        backend("lb1", "--join", fabric.address(1));
+
+        served("lb1", "lb1");
+    }
+
+    private String clusterSocket() throws Exception {
+        return fabric.output("lb1", "ss", "-Hltn", "sport = :" + CLUSTER_PORT);
+    }
+
     private static Callable<Boolean> since(Duration time) {
         long start = System.nanoTime();
         return () -> Figures.since(start).compareTo(time) > 0;

@@ -126,6 +126,12 @@ public record ClusterAddress(
         return new InetSocketAddress(bind, port == 0 ? reached.getPort() : port);
     }
 
+    /** Returns a copy that binds only 127.0.0.1. */
+    public ClusterAddress withLoopbackBind() {
+        return new ClusterAddress(
+                new InetSocketAddress("127.0.0.1", port).getAddress(), port, advertise, advertisePort);
+    }
+
     /** Returns the wildcard address of the same IP family as the advertised address. Defaults to IPv4. */
     private static InetAddress everyAddressLike(@Nullable InetAddress advertised) {
         try {

@@ -168,7 +168,15 @@ public final class ClusterBootstrap {
         ScrimpConfig config = loaded.config();
         if (loaded.isSet(PROVIDER)) {
             Optional<SavedCredential> local = namesThisHost(config) ? ofLoadBalancer(config) : Optional.empty();
-            return local.isPresent() ? with(loaded, asBackend(local.get()), List.of()) : loaded;
+            if (local.isEmpty()) {
+                return loaded;
+            }
+            // The load balancer may listen only on loopback, even if the configuration names another of its addresses.
+            SeedSourceConfig seeds = manualSeeds(
+                    config,
+                    Stream.concat(configuredSeeds(config).stream(), local.get().local().stream())
+                            .toList());
+            return with(loaded.map(old -> old.with(old.cluster(), seeds)), asBackend(local.get()), List.of());
         }
         for (long i = 0; i < LOCAL_WAIT.dividedBy(LOCAL_PAUSE); i++) {
             Optional<SavedCredential> local =
@@ -233,14 +241,17 @@ public final class ClusterBootstrap {
     }
 
     private static LoadedConfig with(LoadedConfig loaded, SavedCredential saved, List<Seed> addresses) {
-        SeedSourceConfig configured = loaded.config().seedSource();
-        ObjectNode manual = JsonNodeFactory.instance.objectNode();
-        addresses.stream().map(Seed::hostPort).forEach(manual.putArray("addresses")::add);
         SeedSourceConfig seeds = loaded.isSet(PROVIDER) || addresses.isEmpty()
-                ? configured
-                : new SeedSourceConfig("manual", manual, configured.resolver());
+                ? loaded.config().seedSource()
+                : manualSeeds(loaded.config(), addresses);
         String name = loaded.isSet("cluster-name") ? loaded.config().cluster().name() : saved.cluster();
         return loaded.map(config -> config.with(config.cluster().with(name, saved.secret(), saved.token()), seeds));
+    }
+
+    private static SeedSourceConfig manualSeeds(ScrimpConfig config, List<Seed> addresses) {
+        ObjectNode manual = JsonNodeFactory.instance.objectNode();
+        addresses.stream().map(Seed::hostPort).distinct().forEach(manual.putArray("addresses")::add);
+        return new SeedSourceConfig("manual", manual, config.seedSource().resolver());
     }
 
     private static SavedCredential redeem(

@@ -197,6 +197,11 @@ public final class ClusterIdentity {
                 || !saved.addresses().isEmpty();
     }
 
+    /** Returns whether this load balancer founded the cluster with a secret that it generated itself. */
+    public boolean generatedSecret() {
+        return saved.origin().equals(SavedCredential.GENERATED);
+    }
+
     /** Returns the remembered load balancer addresses, most recent first. */
     public List<Seed> addresses() {
         return saved.addresses();

@@ -38,7 +38,9 @@ public final class ScrimpSchema {
     static final Key<InetAddress> BIND_ADDRESS = Key.of(
             "bind-address",
             NetworkTypes.ADDRESS,
-            "Address on which the cluster port listens. Default: all addresses. If the cluster has no"
+            "Address on which the cluster port listens. Default: all addresses, but a load balancer that"
+                    + " generated its own secret listens only on loopback until you create an invitation or a join token,"
+                    + " or set provider, resolver, advertise-address or advertise-port. If the cluster has no"
                     + " secret, public addresses are not allowed, so the default (and 0.0.0.0) means the machine's"
                     + " first private address, or loopback if it has none.");
     static final Key<Integer> PORT = Key.of(

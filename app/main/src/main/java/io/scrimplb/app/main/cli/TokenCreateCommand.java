@@ -183,6 +183,12 @@ final class TokenCreateCommand {
                 ? ""
                 : " The token was not registered with a running load balancer, so you can revoke it only"
                         + " after its first use.";
+        if (access.isEmpty()
+                && !listing.isEmpty()
+                && config.config().cluster().secret().isEmpty()) {
+            listing += " The cluster port may also still listen only on loopback; to open it, create a token while"
+                    + " the load balancer is running.";
+        }
         warn(claims);
         context.hint((access.isPresent()
                         ? "It is valid until " + end + " at every load balancer of the cluster. HTTP clients send it as"

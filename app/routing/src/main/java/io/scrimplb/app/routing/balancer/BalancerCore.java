@@ -162,6 +162,7 @@ public final class BalancerCore {
         this.cluster = new ClusterMembership(
                 loaded,
                 identity,
+                credentials,
                 new CredentialRenewal(identity, Role.LOAD_BALANCER, credentials::learn),
                 peers,
                 roster,

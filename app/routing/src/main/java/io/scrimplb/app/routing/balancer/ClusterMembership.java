@@ -14,6 +14,7 @@ import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.store.credentials.CredentialStore;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.status.ClusterMetrics;
@@ -31,9 +32,11 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,7 +49,13 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterMembership implements Feature {
     private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
 
+    /** The settings that are only useful if other machines connect to the cluster port. */
+    private static final List<String> KEYS_FOR_OTHER_MACHINES =
+            List.of("bind-address", "advertise-address", "advertise-port", "resolver", "provider", "cluster-secret");
+
     private final LoadedConfig loaded;
+    private final CredentialStore credentials;
+    private final AtomicBoolean onlyOnLoopback = new AtomicBoolean();
     private final ClusterIdentity identity;
     private final CredentialRenewal renewal;
     private final Peers peers;
@@ -70,6 +79,7 @@ public final class ClusterMembership implements Feature {
     ClusterMembership(
             LoadedConfig loaded,
             ClusterIdentity identity,
+            CredentialStore credentials,
             CredentialRenewal renewal,
             Peers peers,
             Roster roster,
@@ -79,6 +89,7 @@ public final class ClusterMembership implements Feature {
         this.inFlight = inFlight;
         this.loaded = loaded;
         this.identity = identity;
+        this.credentials = credentials;
         this.renewal = renewal;
         this.peers = peers;
         this.roster = roster;
@@ -103,6 +114,7 @@ public final class ClusterMembership implements Feature {
                 view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
         context.addProblems(new BrokenLinks(this::membership));
         events = context.listeners();
+        credentials.onChange(this::openPortIfNeeded);
         ClusterMetrics.members(metrics, this::count);
     }
 
@@ -110,12 +122,13 @@ public final class ClusterMembership implements Feature {
     @Override
     public void start() throws StartException {
         ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
+        boolean alone = !expectsOtherMachines();
         // The last argument reports changes of our IP address to the routing code. Changes during join() can be
         // ignored, because routing has not read the address yet.
         Membership joined = MovingMembership.join(
                 loaded.config(),
                 identity,
-                place,
+                alone ? place.withLoopbackBind() : place,
                 provider(),
                 events,
                 () -> membership().ifPresent(started -> moved.run()));
@@ -128,6 +141,20 @@ public final class ClusterMembership implements Feature {
                 place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
         identity.started(new Seed(host, local.getPort(), null));
         renewal.start(joined);
+        onlyOnLoopback.set(alone);
+        openPortIfNeeded();
+    }
+
+    private boolean expectsOtherMachines() {
+        return !identity.generatedSecret()
+                || KEYS_FOR_OTHER_MACHINES.stream().anyMatch(loaded::isSet)
+                || credentials.expectsOtherMachines(identity.machineId());
+    }
+
+    private void openPortIfNeeded() {
+        if (onlyOnLoopback.get() && expectsOtherMachines() && onlyOnLoopback.getAndSet(false)) {
+            joined().listenOn(Objects.requireNonNull(bound).bind());
+        }
     }
 
     private List<Problem> problems() {

@@ -103,8 +103,16 @@ public final class CredentialStore implements Feature {
      *
      * @param listener called on the {@link #worker} after each change to the table
      */
-    void onChange(Runnable listener) {
+    public void onChange(Runnable listener) {
         table.storage().onChange(changed -> listener.run());
+    }
+
+    /** Returns whether an invitation, a join token, or a machine other than {@code ownId} is on record. */
+    public boolean expectsOtherMachines(String ownId) {
+        return table.all().stream()
+                .anyMatch(credential -> credential.kind() == IssuedCredential.Kind.INVITATION
+                        || credential.kind() == IssuedCredential.Kind.JOIN_TOKEN
+                        || (credential.isMachine() && !credential.id().equals(ownId)));
     }
 
     CredentialTable table() {

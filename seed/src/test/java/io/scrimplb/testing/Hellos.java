@@ -1,13 +1,19 @@
-package io.scrimplb.proxy.tls;
+package io.scrimplb.testing;
 
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** Builds valid and invalid ClientHellos. */
 public final class Hellos {
-    static final int GREASE = 0x4a4a;
+    public static final int GREASE = 0x4a4a;
 
     private final List<byte[]> extensions = new ArrayList<>();
     private int[] suites = {0x1301, 0xc02b};
@@ -30,7 +36,54 @@ public final class Hellos {
                 .extension(0x1a1a, new byte[] {0});
     }
 
-    Hellos suites(int... numbers) {
+    /** A ClientHello that a TLS 1.3 server answers with its certificate. */
+    public static Hellos valid(String host, String protocol) {
+        byte[] basePoint = new byte[32];
+        basePoint[0] = 9;
+        return withKeyShares(host, protocol, join(numbers(29), list(2, basePoint)));
+    }
+
+    /** A ClientHello that a TLS 1.3 server answers with a HelloRetryRequest. */
+    public static Hellos needingRetry(String host, String protocol) {
+        return withKeyShares(host, protocol, new byte[0]);
+    }
+
+    public static Hellos withKeyShares(String host, String protocol, byte[] shares) {
+        return hello().serverName(host)
+                .protocols(protocol)
+                .extension(10, list(2, numbers(29, 23)))
+                .extension(13, list(2, numbers(0x0403, 0x0804)))
+                .extension(43, list(1, numbers(0x0304)))
+                .extension(51, list(2, shares));
+    }
+
+    /** Adds the extension certificate_authorities. */
+    public Hellos emptyAuthorities(int count) {
+        return extension(47, list(2, new byte[2 * count]));
+    }
+
+    /** Sends records, and returns 22 if the server answers with a handshake record, or -1 if it closes the connection. */
+    public static int exchange(Socket socket, byte[] records) throws IOException {
+        try {
+            socket.getOutputStream().write(records);
+            DataInputStream in = new DataInputStream(socket.getInputStream());
+            int type;
+            do {
+                type = in.readUnsignedByte();
+                in.skipNBytes(2);
+                in.skipNBytes(in.readUnsignedShort());
+            } while (type != 22);
+            return type;
+        } catch (EOFException | SocketException closed) {
+            return -1;
+        }
+    }
+
+    public static byte[] repeat(int count, byte... entry) {
+        return join(Collections.nCopies(count, entry).toArray(byte[][]::new));
+    }
+
+    public Hellos suites(int... numbers) {
         suites = numbers;
         return this;
     }
@@ -44,7 +97,7 @@ public final class Hellos {
         return extension(0, list(2, join(new byte[] {0}, list(2, bytes(host)))));
     }
 
-    Hellos protocols(String... names) {
+    public Hellos protocols(String... names) {
         byte[] all = new byte[0];
         for (String name : names) {
             all = join(all, list(1, bytes(name)));
@@ -53,7 +106,7 @@ public final class Hellos {
     }
 
     /** The handshake message with its header. */
-    byte[] message() {
+    public byte[] message() {
         byte[] body =
                 join(numbers(0x0303), new byte[32], list(1, new byte[32]), list(2, numbers(suites)), new byte[] {1, 0});
         if (!extensions.isEmpty()) {
@@ -72,7 +125,7 @@ public final class Hellos {
         return records(message(), most);
     }
 
-    static byte[] records(byte[] message, int most) {
+    public static byte[] records(byte[] message, int most) {
         byte[] all = new byte[0];
         for (int at = 0; at < message.length; ) {
             int length = Math.min(most, message.length - at);
@@ -84,7 +137,7 @@ public final class Hellos {
         return all;
     }
 
-    static byte[] numbers(int... values) {
+    public static byte[] numbers(int... values) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int value : values) {
             out.write(value >> 8);
@@ -94,7 +147,7 @@ public final class Hellos {
     }
 
     /** A length and the content. */
-    static byte[] list(int lengthBytes, byte[] content) {
+    public static byte[] list(int lengthBytes, byte[] content) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (int shift = 8 * (lengthBytes - 1); shift >= 0; shift -= 8) {
             out.write(content.length >> shift);
@@ -103,7 +156,7 @@ public final class Hellos {
         return out.toByteArray();
     }
 
-    static byte[] join(byte[]... parts) {
+    public static byte[] join(byte[]... parts) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (byte[] part : parts) {
             out.writeBytes(part);
