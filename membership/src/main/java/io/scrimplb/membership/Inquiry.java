@@ -1,31 +1,36 @@
 package io.scrimplb.membership;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A member's query to a load balancer about one of the member's applications. The response is a {@link Placement}.
  *
  * @param number an identifier that is echoed in the response
+ * @param subject the application's name. For {@link Question#REMOVING}, it may also be a URL
+ * @param application the member's definition. It is null for {@link Question#REMOVING}
  */
-public record Inquiry(long number, Question question, Application application) {
+public record Inquiry(
+        long number,
+        Question question,
+        String subject,
+        @Nullable Application application) {
     /** What the member wants to know. */
     public enum Question {
-        /**
-         * Asks for a dry run of adding the application. If the application already exists, the dry run updates it
-         * instead.
-         */
+        /** Asks whether the definition would be accepted, and whether its routes are free. */
         ADDING,
-        /**
-         * Asks what will happen if the application is removed for good, without changing anything. The answer assumes
-         * that other applications may then serve its URLs; see {@link #REOPENING}.
-         */
-        REMOVING,
-        /**
-         * A protected application's URLs stay blocked after it disappears. This asks the load balancer to free them,
-         * because the application was removed on purpose. The answer describes the resulting state.
-         *
-         * <p>If the sender knows only the application's name, it sends a placeholder; see {@link Application#closed}.
-         */
-        REOPENING,
         /** Asks whether and where the application is served. */
-        SERVING
+        SERVING,
+        /** Reports that the subject was removed on purpose, so that its protected routes need not stay closed. */
+        REMOVING
+    }
+
+    public Inquiry {
+        if (application == null && question != Question.REMOVING) {
+            throw new IllegalArgumentException("the inquiry has no application");
+        }
+    }
+
+    public Inquiry(long number, Question question, Application application) {
+        this(number, question, application.name(), application);
     }
 }

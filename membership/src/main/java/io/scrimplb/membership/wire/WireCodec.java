@@ -224,7 +224,8 @@ public final class WireCodec {
     }
 
     private static DecodedMessage checkAsk(WireMessage.Ask message) {
-        Optional<String> broken = ApplicationRules.broken(message.inquiry().application());
+        Optional<String> broken =
+                Optional.ofNullable(message.inquiry().application()).flatMap(ApplicationRules::broken);
         return broken.isPresent()
                 ? new DecodedMessage.Malformed("its application is not valid: " + broken.get())
                 : DecodedMessage.of(message);

@@ -120,8 +120,6 @@ public sealed interface WireMessage {
                     placement.state(),
                     Report.of(placement.urls()).problems(),
                     Report.of(placement.notes()).problems(),
-                    Report.of(placement.takesAway()).problems(),
-                    placement.letsIn(),
                     placement.localHttps());
         }
     }

@@ -64,14 +64,7 @@ class InquiryExchangeTest {
     @Test
     void aTokenMayAskOnlyAtALimitedRateAndMayNotAnswer() {
         AnnouncementExchange balancer = exchange(LB);
-        Placement served = new Placement(
-                1,
-                Placement.State.SERVED,
-                List.of("http://blog.test/"),
-                List.of(),
-                List.of("old loses http://blog.test/ to blog"),
-                true,
-                true);
+        Placement served = new Placement(1, Placement.State.SERVED, List.of("http://blog.test/"), List.of(), true);
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).isEmpty();

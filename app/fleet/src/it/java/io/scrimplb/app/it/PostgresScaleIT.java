@@ -128,7 +128,7 @@ class PostgresScaleIT {
         Waiting.routed(listen, "renamed.test", "0");
         assertThat(HttpClientConnection.get(listen, "more.test", "/").status()).isEqualTo(404);
 
-        balancer.send("DELETE", "static-backends/app898?confirm=true", "");
+        balancer.send("DELETE", "static-backends/app898", "");
         Waiting.routed(listen, "more.test", "0");
     }
 

@@ -103,7 +103,7 @@ class FirstMachineIT {
         Scrimp balancer = serveBlog(application("blog"));
         TestEndpoint wiki = application("wiki");
 
-        machine.run("add", "--yes", "wiki=" + wiki.port() + "," + HOST + "/wiki@" + port);
+        machine.run("add", "wiki=" + wiki.port() + "," + HOST + "/wiki@" + port);
         assertThat(get("/wiki/page")).isEqualTo("wiki");
         assertThat(get("/wikipedia")).isEqualTo("blog");
         assertThat(HttpClientConnection.get(port, "other.test", "/").status()).isEqualTo(404);

@@ -268,8 +268,7 @@ class OneProcessIT {
     }
 
     private int add(Site.Balancer balancer, String... arguments) throws Exception {
-        List<String> line =
-                new ArrayList<>(List.of("add", "--yes", "-c", balancer.file().toString()));
+        List<String> line = new ArrayList<>(List.of("add", "-c", balancer.file().toString()));
         line.addAll(List.of(arguments));
         return rig.scrimp(line.toArray(String[]::new)).start().awaitExit();
     }

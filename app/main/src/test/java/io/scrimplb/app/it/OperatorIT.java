@@ -69,14 +69,10 @@ class OperatorIT {
         Waiting.routed(listen, "old.test", "a");
         assertThat(answers()).containsExactly("a", "b");
 
-        String first = "127.0.0.1:" + a.port();
         String second = "127.0.0.1:" + b.port();
+        String first = "127.0.0.1:" + a.port();
         send("PATCH", "config/applications/old", "{'endpoints':{'" + first + "':{'state':'disabled'}}}");
         Waiting.until("the first is out of service", () -> answers().equals(Set.of("b")));
-        String last = "{'endpoints':{'" + second + "':{'state':'draining'}}}";
-        assertThat(send("PATCH", "config/applications/old?dry-run=true", last).body())
-                .contains("old has no endpoint left");
-        assertThat(answers()).containsExactly("b");
 
         lb.term();
         lb.awaitExit();

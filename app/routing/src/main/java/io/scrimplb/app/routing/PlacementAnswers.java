@@ -52,8 +52,8 @@ public final class PlacementAnswers implements MembershipEvents {
             return;
         }
         var unused = control.change(registry -> {
-            if (inquiry.question() == Inquiry.Question.REOPENING) {
-                reopen(registry, member, inquiry);
+            if (inquiry.question() == Inquiry.Question.REMOVING) {
+                release(registry, member, inquiry);
                 return false;
             }
             waiting.remove(member.id());
@@ -71,8 +71,8 @@ public final class PlacementAnswers implements MembershipEvents {
      * <p>The answer is sent once the change is on disk. Repeated requests are ignored until then, to avoid reporting
      * success too early.
      */
-    private void reopen(Registry registry, Member member, Inquiry inquiry) {
-        Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.application());
+    private void release(Registry registry, Member member, Inquiry inquiry) {
+        Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.subject());
         if (removals.isEmpty()) {
             waiting.remove(member.id());
             return;
@@ -87,7 +87,11 @@ public final class PlacementAnswers implements MembershipEvents {
             answers.accept(
                     member.id(),
                     failure == null
-                            ? new Placement(inquiry.number(), Placement.State.FREE, List.of(), lines)
+                            ? new Placement(
+                                    inquiry.number(),
+                                    removals.get().isEmpty() ? Placement.State.FREE : Placement.State.RELEASED,
+                                    List.of(),
+                                    lines)
                             : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), List.of(FAILED)));
         });
     }

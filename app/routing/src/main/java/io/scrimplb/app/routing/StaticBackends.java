@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -49,12 +48,6 @@ public final class StaticBackends implements AutoCloseable {
     private static final long INTERVAL_SECONDS = 10;
     /** How long startup or a reload waits for DNS lookups. Late results are applied when they arrive. */
     private static final long WAIT_SECONDS = 5;
-
-    /**
-     * The address that a preview uses for an application whose real address is not known yet. It is in the range
-     * reserved for documentation (RFC 5737).
-     */
-    private static final HostPort EXAMPLE = new HostPort("192.0.2.1", 80);
 
     private final HostLookup lookup;
     private final Consumer<List<StaticBackend>> changed;
@@ -117,7 +110,7 @@ public final class StaticBackends implements AutoCloseable {
                 || !hostNames(changed.added()).isEmpty()) {
             names = hostNames(next);
         }
-        made = applications(next, this::application);
+        made = applications(next);
         configured = next;
         if (!repeating && !names().isEmpty()) {
             repeating = true;
@@ -214,19 +207,6 @@ public final class StaticBackends implements AutoCloseable {
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /**
-     * Returns the applications that the given definitions would produce, without applying them. No DNS lookups are
-     * made, so a new host name gets a placeholder address.
-     */
-    public synchronized List<StaticBackend> preview(List<ApplicationDefinition> backends) {
-        return applications(backends, one -> {
-            StaticBackend real = application(one);
-            return one.local().isPresent() || isUnresolved(real)
-                    ? application(one.withAddresses(List.of(EXAMPLE)))
-                    : real;
-        });
-    }
-
     private static boolean isUnresolved(StaticBackend application) {
         return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
     }
@@ -235,8 +215,7 @@ public final class StaticBackends implements AutoCloseable {
      * Converts definitions to applications, reusing the objects for unchanged definitions. Reuse works best if the
      * definitions are always sorted by name.
      */
-    private List<StaticBackend> applications(
-            List<ApplicationDefinition> backends, Function<ApplicationDefinition, StaticBackend> maker) {
+    private List<StaticBackend> applications(List<ApplicationDefinition> backends) {
         List<StaticBackend> applications = new ArrayList<>(backends.size());
         int at = 0;
         for (ApplicationDefinition backend : backends) {
@@ -247,7 +226,7 @@ public final class StaticBackends implements AutoCloseable {
             }
             StaticBackend same =
                     at < made.size() && Objects.equals(configured.get(at), backend) ? made.get(at++) : null;
-            applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : maker.apply(backend));
+            applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : application(backend));
         }
         return List.copyOf(applications);
     }

@@ -8,7 +8,6 @@ import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -22,7 +21,6 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -38,7 +36,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -71,15 +68,6 @@ public final class ApplicationChanges implements MembershipEvents {
             super(message);
         }
     }
-
-    /**
-     * A preview of an application's removal.
-     *
-     * @param letsIn whether excluded endpoints would start to receive requests; see {@link Placement#letsIn}
-     * @param change the edit that removes the application from its file. Empty if no edit is needed, for example when
-     *     the removal only unblocks URL paths
-     */
-    public record Removal(Effects effects, boolean letsIn, Optional<Change> change) {}
 
     /**
      * An unsaved change to an application file.
@@ -317,8 +305,8 @@ public final class ApplicationChanges implements MembershipEvents {
         return change;
     }
 
-    /** Checks that a change is allowed, and returns the effects that {@link #apply} would have. */
-    public synchronized Effects effectsOf(Change change) throws RefusedException {
+    /** Checks that a change is allowed and that its routes are free. */
+    public synchronized void check(Change change) throws RefusedException {
         if (change.setsTarget() && deploys.deploying().contains(change.name())) {
             throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has finished");
         }
@@ -328,21 +316,19 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw new RefusedException(fault.get());
             }
         }
-        Effects all = Effects.NONE;
         for (ApplicationDefinition application : change.changed()) {
             Optional<ApplicationFile> home = file(application.name());
             if (home.isPresent() && !home.get().path().equals(change.before().path())) {
                 throw new RefusedException(application.name() + " is already defined in "
                         + home.get().path());
             }
-            all = all.and(effects(ask(Inquiry.Question.ADDING, application)));
+            var unused = ask(Inquiry.Question.ADDING, application);
         }
-        return all;
     }
 
     /**
      * Saves a change and waits until a load balancer serves the application. Restores the previous file if that fails.
-     * Call {@link #effectsOf} first.
+     * Call {@link #check} first.
      *
      * @return where the named application is served
      */
@@ -401,10 +387,6 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    private static Effects effects(Placement answer) {
-        return new Effects(answer.takesAway(), answer.notes(), answer.state() == Placement.State.TO_CONFIRM);
-    }
-
     private Optional<String> fault(LocalTarget target) {
         Path path = target instanceof LocalTarget.Directory directory
                 ? directory.dir()
@@ -438,19 +420,11 @@ public final class ApplicationChanges implements MembershipEvents {
         notes.addAll(further);
         notes.addAll(announcer.silent(name));
         announcer.drains().reports().drainReminder(name).ifPresent(notes::add);
-        return new Placement(
-                served.number(), served.state(), served.urls(), notes, List.of(), false, served.localHttps());
+        return new Placement(served.number(), served.state(), served.urls(), notes, served.localHttps());
     }
 
-    /** Sends an inquiry to a load balancer. A {@code SERVING} inquiry is repeated until the application is served. */
     private Placement ask(Inquiry.Question question, ApplicationDefinition definition) throws RefusedException {
-        return ask(question, inquired(definition));
-    }
-
-    private boolean isServed(ApplicationDefinition definition) throws RefusedException {
-        return ask(Inquiry.Question.SERVING, inquired(definition), answer -> true)
-                        .state()
-                == Placement.State.SERVED;
+        return ask(new Inquiry(++lastNumber, question, inquired(definition)));
     }
 
     private static Application inquired(ApplicationDefinition definition) {
@@ -463,32 +437,22 @@ public final class ApplicationChanges implements MembershipEvents {
                 : wanted.at(1, null);
     }
 
-    private Placement ask(Inquiry.Question question, Application application) throws RefusedException {
-        Placement answer = ask(
-                question,
-                application,
-                one -> question != Inquiry.Question.SERVING || one.state() != Placement.State.FREE);
-        if (answer.state() == Placement.State.REFUSED) {
-            throw new RefusedException(String.join(" ", answer.notes()));
-        }
-        return answer;
-    }
-
-    /** Repeats an inquiry until a response satisfies {@code isFinal} or the timeout expires. */
-    private Placement ask(Inquiry.Question question, Application application, Predicate<Placement> isFinal)
-            throws RefusedException {
-        long number = ++lastNumber;
+    /** Repeats an inquiry until it is answered or times out. A {@code SERVING} inquiry also waits for the routes. */
+    private Placement ask(Inquiry inquiry) throws RefusedException {
         long end = System.nanoTime() + PATIENCE.toNanos();
         boolean answered = false;
         answers.clear();
         for (int round = 1; System.nanoTime() - end < 0; round++) {
-            inquire(new Inquiry(number, question, application), round);
+            inquire(inquiry, round);
             long next = System.nanoTime() + ASK_AGAIN.after(round).toNanos();
             for (Placement answer = poll(next); answer != null; answer = poll(next)) {
-                if (answer.number() != number) {
+                if (answer.number() != inquiry.number()) {
                     continue;
                 }
-                if (isFinal.test(answer)) {
+                if (answer.state() == Placement.State.REFUSED) {
+                    throw new RefusedException(String.join(" ", answer.notes()));
+                }
+                if (answer.state() != Placement.State.FREE || inquiry.question() != Inquiry.Question.SERVING) {
                     return answer;
                 }
                 answered = true;
@@ -497,7 +461,7 @@ public final class ApplicationChanges implements MembershipEvents {
         throw new RefusedException(
                 answered
                         ? "the load balancer does not serve it: "
-                                + announcer.problems(application.name()).stream()
+                                + announcer.problems(inquiry.subject()).stream()
                                         .findFirst()
                                         .orElse("check 'scrimp status' for the reason")
                         : "no load balancer is responding; run 'scrimp doctor' to find the cause");
@@ -532,132 +496,37 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Previews the removal of an application. Returns empty if there is nothing to remove. If the application is
-     * already gone, a removal may still unblock its URL paths on the load balancers.
+     * Removes an application from its file, and reopens the routes that load balancers keep closed in its absence.
+     *
+     * @param name the application's name, or the URL of a closed route
+     * @return one-line notes for the user, or empty if there was nothing to remove
      */
-    public synchronized Optional<Removal> previewRemoval(String name) throws RefusedException {
-        Optional<ApplicationFile> home = files.directories().find(name);
-        Optional<ApplicationDefinition> definition =
-                home.flatMap(file -> file.endpoints(name).stream().findFirst());
-        try {
-            if (canAskAbout(name)) {
-                Placement answer =
-                        ask(Inquiry.Question.REMOVING, Application.named(name).closed(0));
-                // Sometimes 'scrimp remove' only has to unblock URLs, without editing a file. For example, a protected
-                // application's URLs stay blocked after the user deletes its file by hand.
-                if (!answer.takesAway().isEmpty() && (definition.isEmpty() || answer.letsIn())) {
-                    return Optional.of(new Removal(effects(answer), answer.letsIn(), Optional.empty()));
-                }
-            }
-        } catch (RefusedException silent) {
-            if (definition.isEmpty()) {
-                throw silent;
-            }
+    public synchronized Optional<List<String>> remove(String name) throws RefusedException {
+        Optional<ApplicationFile> home = file(name);
+        if (home.isEmpty()) {
+            return Optional.of(release(name))
+                    .filter(answer -> answer.state() == Placement.State.RELEASED)
+                    .map(Placement::notes);
         }
-        if (definition.isEmpty() && file(name).isEmpty()) {
-            return Optional.empty();
-        }
-        ApplicationFile before = valid(home.orElseThrow(), name);
+        ApplicationFile before = valid(home.get(), name);
         try {
-            Change change = new Change(name, before, before.without(name), false);
-            return Optional.of(
-                    new Removal(effectsOfRemoving(definition.orElseThrow(), before), false, Optional.of(change)));
+            save(before.without(name), name);
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
-    }
-
-    private Effects effectsOfRemoving(ApplicationDefinition definition, ApplicationFile file) {
-        String name = definition.name();
-        Optional<ValueOrigin> origin = announcer.origin(name).filter(place -> !files.defines(name, place));
-        if (origin.isPresent()) {
-            return new Effects(
-                    List.of(name + " is still served, using the definition in " + origin.get()), List.of(), false);
-        }
-        Optional<String> other = otherDefinition(name, file);
+        Optional<ValueOrigin> other = announcer.origin(name);
         if (other.isPresent()) {
-            String warning = name + " will continue to be served from the definition in " + other.get()
-                    + ", so any access restriction that is configured only in " + file.path() + " will be lost";
-            return new Effects(List.of(warning), List.of(), true);
+            return Optional.of(List.of(name + " is still defined in " + other.get()));
         }
-        // Fall back to this generic description if no load balancer responds, so that removal still works.
-        Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
-            if (!canAskAbout(name)) {
-                return unknown;
-            }
-            Effects effects = effects(ask(Inquiry.Question.REMOVING, definition));
-            if (!isServed(definition)) {
-                // Ask before deleting a definition that is not in effect. The user may have run 'scrimp remove' only to
-                // unblock the application's URLs, and may still need the definition.
-                String warning = "this would delete a definition of " + name + " in " + file.path()
-                        + "; that definition is not currently in effect";
-                return new Effects(List.of(warning), List.of(), true).and(effects);
-            }
-            return effects.takesAway().isEmpty() ? unknown.and(effects) : effects;
-        } catch (RefusedException silent) {
-            return unknown;
+            return Optional.of(release(name).notes());
+        } catch (RefusedException e) {
+            return Optional.of(List.of(e.getMessage() + ". If " + name
+                    + " was protected, its routes answer 503 until you repeat this command"));
         }
     }
 
-    /** Looks for a definition of the application outside {@code file}, and returns its location. */
-    private Optional<String> otherDefinition(String name, ApplicationFile file) {
-        ValueOrigin own = new ValueOrigin.InFile(file.path().toString(), 0, 0);
-        int endpoints = announcer.defined().getOrDefault(name, List.of()).size();
-        return announcer.origins(name).stream()
-                .filter(origin -> !origin.equals(own))
-                .map(ValueOrigin::toString)
-                .findFirst()
-                .or(() -> Optional.of("another file")
-                        .filter(unused -> endpoints > file.endpoints(name).size()));
-    }
-
-    /**
-     * Returns whether this process can ask a load balancer about the application. This requires a load balancer in the
-     * cluster. A backend can ask only about plain names, such as {@code blog}, not {@code blog@example.com}.
-     */
-    private boolean canAskAbout(String name) {
-        return cluster.get()
-                .map(Membership::view)
-                .filter(view -> view.count(Role.LOAD_BALANCER) > 0)
-                .filter(view -> view.self().role() == Role.LOAD_BALANCER
-                        || ApplicationRules.broken(Application.named(name).closed(0))
-                                .isEmpty())
-                .isPresent();
-    }
-
-    /**
-     * Performs a removal returned by {@link #previewRemoval}.
-     *
-     * <p>When a protected application disappears, load balancers block its URL paths so that requests cannot fall
-     * through to an unprotected application. A deliberate removal needs no such block, so this method asks for the
-     * paths to be unblocked.
-     *
-     * @return one-line notes for the user about paths that may still be blocked
-     */
-    public synchronized List<String> remove(String name, Removal removal) throws RefusedException {
-        Change change = removal.change().orElse(null);
-        if (change == null) {
-            return ask(Inquiry.Question.REOPENING, Application.named(name).closed(0))
-                    .notes();
-        }
-        save(change.after(), name);
-        if (announcer.origin(name).isPresent()) {
-            return List.of();
-        }
-        List<String> unanswered =
-                List.of("no load balancer is responding, so the application was removed only from this"
-                        + " machine. If it had access restrictions, its paths return 503 until you repeat this"
-                        + " command while a load balancer is reachable");
-        try {
-            return canAskAbout(name)
-                    ? ask(
-                                    Inquiry.Question.REOPENING,
-                                    change.before().endpoints(name).get(0))
-                            .notes()
-                    : unanswered;
-        } catch (RefusedException silent) {
-            return unanswered;
-        }
+    private Placement release(String nameOrUrl) throws RefusedException {
+        return ask(new Inquiry(++lastNumber, Inquiry.Question.REMOVING, nameOrUrl, null));
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.api;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -10,10 +9,9 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.api.Confirmation;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.model.application.Effects;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
@@ -87,23 +85,10 @@ public final class LocalApplicationResources {
      * @param localHttps see {@link Placement#localHttps}
      */
     public record Added(
-            Optional<String> replaces,
-            @JsonUnwrapped Confirmation.Report effects,
-            List<String> urls,
-            boolean localHttps,
-            List<String> notes,
-            String definedIn) {}
+            Optional<String> replaces, List<String> urls, boolean localHttps, List<String> notes, String definedIn) {}
 
-    /**
-     * The response to {@code scrimp remove}.
-     *
-     * <p>An application that comes back without its former password filter is blocked for safety. In such a case, the
-     * command unblocks the application instead of deleting it.
-     *
-     * @param letIn true if the application was unblocked rather than deleted
-     */
-    public record Removed(
-            String message, boolean letIn, @JsonUnwrapped Confirmation.Report effects, List<String> notes) {}
+    /** The response to {@code scrimp remove}. */
+    public record Removed(String message, List<String> notes) {}
 
     private final ApplicationChanges changes;
     private final JsonTrees json = new JsonTrees();
@@ -204,26 +189,14 @@ public final class LocalApplicationResources {
                             + " was changed by someone else in the meantime, so your change was not saved; start"
                             + " again from the current file");
         }
-        Effects effects = changes.effectsOf(change);
-        if (Confirmation.isDryRun(request)) {
-            return Reply.jsonLine(200, Confirmation.preview(effects, change.replaces()));
-        }
-        Optional<Reply> unconfirmed = Confirmation.refusal(request, effects);
-        if (unconfirmed.isPresent()) {
-            return unconfirmed.get();
+        changes.check(change);
+        if (request.isDryRun()) {
+            return Reply.jsonLine(200, json.createObjectNode().put("message", "valid; nothing was changed"));
         }
         Placement served = changes.apply(change);
         String path = change.after().path().toString();
         log.info("{} saved the application {} in {}", request.caller().name(), change.name(), path);
-        return Reply.json(
-                200,
-                new Added(
-                        change.replaces(),
-                        Confirmation.Report.of(effects),
-                        served.urls(),
-                        served.localHttps(),
-                        served.notes(),
-                        path));
+        return Reply.json(200, new Added(change.replaces(), served.urls(), served.localHttps(), served.notes(), path));
     }
 
     @FunctionalInterface
@@ -231,7 +204,7 @@ public final class LocalApplicationResources {
         Reply run() throws ApplicationChanges.RefusedException, RequestRefusedException;
     }
 
-    /** Runs an action under a lock, so that no other change can occur between previewing a change and applying it. */
+    /** Runs an action under a lock, so that no other change can occur between checking a change and applying it. */
     private synchronized Reply answer(AdminRequest request, Action action) throws RequestRefusedException {
         if (!request.caller().ownsProcess()) {
             return FORBIDDEN;
@@ -248,22 +221,15 @@ public final class LocalApplicationResources {
     private Reply remove(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
         return answer(request, () -> {
-            ApplicationChanges.Removal removal = changes.previewRemoval(name).orElse(null);
-            if (removal == null) {
+            if (request.isDryRun()) {
+                return Reply.text(400, "nothing was changed; a removal does not support dry-run");
+            }
+            Optional<List<String>> notes = changes.remove(name);
+            if (notes.isEmpty()) {
                 return UNKNOWN;
             }
-            Effects effects = removal.effects();
-            Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(Reply.jsonLine(200, Confirmation.preview(effects, Optional.empty())))
-                    : Confirmation.refusal(request, effects);
-            if (unsaved.isPresent()) {
-                return unsaved.get();
-            }
-            List<String> notes = changes.remove(name, removal);
-            String done = removal.letsIn() ? "admitted the excluded endpoints of" : "removed";
-            log.info("{} has {} the application {}", request.caller().name(), done, name);
-            String message = removal.letsIn() ? "let in" : "removed";
-            return Reply.jsonLine(200, new Removed(message, removal.letsIn(), Confirmation.Report.of(effects), notes));
+            log.info("{} has removed the application {}", request.caller().name(), QuotedText.line(name));
+            return Reply.jsonLine(200, new Removed("removed", notes.get()));
         });
     }
 }

@@ -8,7 +8,6 @@ import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Definition;
 import io.scrimplb.app.agent.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
-import io.scrimplb.app.core.api.Confirmation.Preview;
 import io.scrimplb.app.core.api.ReloadResource;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -30,7 +29,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
@@ -49,7 +47,6 @@ public record ApplicationCommands(CommandContext context) {
     private static final int CONFLICT = 409;
     private static final int OUTDATED = 412;
     private static final int INVALID = 422;
-    private static final String YES = "Skips the confirmation prompt";
 
     public CommandSpec add() {
         CommandSpec spec = CommandSpecs.create(
@@ -62,10 +59,9 @@ public record ApplicationCommands(CommandContext context) {
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
                 "The application is saved as a file in apps.d. If it already exists, only the",
-                "given settings change. Removing a domain, a path or access protection requires",
-                "confirmation. Exits with 0 if the application is served, 1 if nothing changed.");
+                "given settings change. A route that another application has is refused.",
+                "Exits with 0 if the application is served, 1 if nothing changed.");
         AddOptions options = new AddOptions(spec, context);
-        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.runs(spec, () -> {
@@ -84,10 +80,7 @@ public record ApplicationCommands(CommandContext context) {
                     options.settings(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
             var request = new AddRequest(flag.text(), Optional.of(settings), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
-            AdminClient.Reply reply = change(
-                    process,
-                    new Change("POST", LocalApplicationResources.PATH, body(request), refused),
-                    yes.getAsBoolean());
+            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, body(request));
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
@@ -105,7 +98,6 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "The editor is $VISUAL or $EDITOR. The file is checked before it is saved. Exit",
                 "code 3 means that the file is invalid and the application was not changed.");
-        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
@@ -115,14 +107,14 @@ public record ApplicationCommands(CommandContext context) {
             for (AdminClient process : search.all()) {
                 Optional<Definition> definition = definition(process, name, refused);
                 if (definition.isPresent()) {
-                    return edit(process, definition.get(), refused, yes.getAsBoolean());
+                    return edit(process, definition.get(), refused);
                 }
             }
             throw DefinitionCommands.notHere(search, name);
         });
     }
 
-    private int edit(AdminClient process, Definition definition, String refused, boolean confirmed) throws IOException {
+    private int edit(AdminClient process, Definition definition, String refused) throws IOException {
         String name = definition.name();
         Draft draft = new Draft(definition.definedIn(), definition.text());
         while (true) {
@@ -134,7 +126,7 @@ public record ApplicationCommands(CommandContext context) {
             }
             String request = body(new EditRequest(text, Optional.of(definition.revision())));
             try {
-                AdminClient.Reply reply = change(process, new Change("PUT", path(name), request, refused), confirmed);
+                AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
                     draft.discard();
                     printServed(name, reply);
@@ -178,49 +170,12 @@ public record ApplicationCommands(CommandContext context) {
     private void printServed(String name, AdminClient.Reply reply) throws IOException {
         Added added = ProcessApi.bind(reply.json(), Added.class);
         context.out().println(name + " is served at " + String.join(", ", added.urls()));
-        printNotes(added.effects().takesAway());
+        added.replaces().ifPresent(former -> context.out().println("note: it replaces " + former));
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
         if (added.localHttps()) {
             context.hint("If clients do not trust the certificate for a local name, run 'scrimp ca'");
         }
-    }
-
-    /**
-     * An admin API request that changes an application.
-     *
-     * @param refused the start of the error message if it fails, such as "blog was not added: "
-     */
-    private record Change(String method, String path, String body, String refused) {}
-
-    /**
-     * Sends a change to the running process. Unless {@code confirmed} is true, performs a dry run first. If the dry run
-     * shows that an application would lose a route or its protection, asks the user for confirmation.
-     */
-    private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
-        if (confirmed) {
-            return send(process, change.method(), change.path() + "?confirm=true", change.body());
-        }
-        AdminClient.Reply tried = send(process, change.method(), change.path() + "?dry-run=true", change.body());
-        if (!tried.ok()) {
-            return tried;
-        }
-        Preview preview = ProcessApi.bind(tried.json(), Preview.class);
-        List<String> losses = new ArrayList<>();
-        if (preview.replaces().isPresent() && !preview.effects().takesAway().isEmpty()) {
-            losses.add("it replaces " + preview.replaces().get());
-        } else if (!preview.effects().needsConfirmation()) {
-            return send(process, change.method(), change.path(), change.body());
-        }
-        losses.addAll(preview.effects().takesAway());
-        if (!context.interactive().getAsBoolean()) {
-            throw new CommandFailure(change.refused() + String.join("; ", losses) + "; add --yes to confirm");
-        }
-        losses.forEach(context.err()::println);
-        if (!context.confirms("Go on?")) {
-            throw new CommandFailure(change.refused() + "nothing was changed");
-        }
-        return change(process, change, true);
     }
 
     private void printNotes(List<String> lines) {
@@ -243,10 +198,8 @@ public record ApplicationCommands(CommandContext context) {
                 "Example:  scrimp remove wiki",
                 "",
                 "Requests in flight finish. New ones go to the application at /, if there is one.",
-                "You must confirm if this leaves a path without its password or other protection.",
                 "If a protected application disappears in another way, its paths are closed (503)",
-                "until you run this command on a load balancer or on a backend of the same owner.");
-        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
+                "until you run this command with its name or URL.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
@@ -257,8 +210,7 @@ public record ApplicationCommands(CommandContext context) {
             String refused = name + " was not removed: ";
             ProcessSearch search = search(flags);
             for (AdminClient process : search.all()) {
-                AdminClient.Reply reply =
-                        change(process, new Change("DELETE", target, "", refused), yes.getAsBoolean());
+                AdminClient.Reply reply = send(process, "DELETE", target, "");
                 if (reply.status() == CONFLICT && !removed.isEmpty()) {
                     elsewhere.add(reply.text());
                 } else if (!reply.ok() && reply.status() != NOT_FOUND) {
@@ -271,15 +223,9 @@ public record ApplicationCommands(CommandContext context) {
             if (removed.isEmpty()) {
                 throw DefinitionCommands.notHere(search, name);
             }
-            boolean letIn = removed.stream().allMatch(Removed::letIn);
-            context.out().println(letIn ? "admitted the excluded endpoints of " + name : "removed " + name);
-            for (Removed answer : removed) {
-                printNotes(answer.effects().takesAway());
-                printNotes(answer.notes());
-            }
-            if (!letIn) {
-                elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
-            }
+            context.out().println("removed " + name);
+            removed.forEach(answer -> printNotes(answer.notes()));
+            elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
             return ExitCode.OK;
         });
     }

@@ -53,8 +53,7 @@ public record DrainCommand(CommandContext context) {
                 "",
                 "Example:  scrimp drain blog --wait",
                 "          scrimp drain blog --undo",
-                "          scrimp drain --backend web-1 --dry-run   (on a load balancer)",
-                "          scrimp drain --backend web-1 --wait",
+                "          scrimp drain --backend web-1 --wait   (on a load balancer)",
                 "",
                 "Exit code 0 means success; with --wait, no request is in flight any more.",
                 "1 means that the wait timed out (backend-config.timeouts.drain, 30s by default),",
@@ -77,20 +76,12 @@ public record DrainCommand(CommandContext context) {
                 spec,
                 "Puts the applications back into service. Until then, they stay drained even across restarts",
                 "--undo");
-        BooleanSupplier dryRun = CommandSpecs.flag(
-                spec,
-                "With --backend: changes nothing, and shows which applications would have no endpoint left",
-                "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             boolean withStreams = streams.getAsBoolean();
             boolean waiting = wait.getAsBoolean() || withStreams;
             boolean undoing = undo.getAsBoolean();
             if (waiting && undoing) {
                 throw new ParameterException(spec.commandLine(), "use either --wait or --undo");
-            }
-            if (dryRun.getAsBoolean() && (waiting || backend.get().isEmpty())) {
-                throw new ParameterException(
-                        spec.commandLine(), "--dry-run requires --backend and cannot be used with --wait");
             }
             Optional<String> name = application.get();
             LoadedConfig loaded = context.locate(flags);
@@ -112,7 +103,7 @@ public record DrainCommand(CommandContext context) {
             }
             ProcessApi loadBalancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
             String member = backend.get().orElseGet(() -> onlyBackend(loadBalancer, name.orElseThrow()));
-            OperatorDrain drain = new OperatorDrain(loadBalancer, context.out(), member, name, dryRun.getAsBoolean());
+            OperatorDrain drain = new OperatorDrain(loadBalancer, context.out(), member, name);
             drain.apply(undoing);
             if (waiting) {
                 drain.await(loaded.config().loadBalancer().timeouts().drain(), withStreams);

@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.api.ConfigResources;
-import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -31,7 +30,6 @@ import java.util.stream.Stream;
 final class OperatorDrain {
     private static final String CONFIG = "/api/v1/config/";
     private static final String COMMENT = "?comment=scrimp+drain";
-    private static final String DRY_RUN = "?dry-run=true";
     private static final long POLL_MILLIS = 200;
     private static final Set<String> OUT_OF_SERVICE = Set.of("draining", "disabled");
 
@@ -72,18 +70,15 @@ final class OperatorDrain {
 
     private final Set<String> handles = new TreeSet<>();
     private final Optional<String> application;
-    private final String query;
 
     /**
      * @param name either a machine name, which selects all backends on that machine, or the name of one backend process
      *     as shown in the status
-     * @param dryRun whether to only report what would happen
      */
-    OperatorDrain(ProcessApi loadBalancer, PrintWriter out, String name, Optional<String> application, boolean dryRun) {
+    OperatorDrain(ProcessApi loadBalancer, PrintWriter out, String name, Optional<String> application) {
         this.loadBalancer = loadBalancer;
         this.out = out;
         this.application = application;
-        this.query = dryRun ? DRY_RUN : COMMENT;
         Map<String, String> hosts = new TreeMap<>();
         Set<String> present = new TreeSet<>();
         for (MemberEntry member :
@@ -123,19 +118,9 @@ final class OperatorDrain {
                     + " are drained together, so one cannot be put back into service alone; use --undo"
                     + " with --backend " + host);
         }
-        Decision saved = ProcessApi.bind(
-                application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo), Decision.class);
-        List<String> effects = saved.effects();
-        if (query.equals(DRY_RUN)) {
-            out.println(
-                    effects.isEmpty()
-                            ? "this would change nothing"
-                            : "nothing was changed; without --dry-run, this would happen:");
-        } else {
-            out.println((undo ? "in service again: " : "draining: ") + what() + " (" + saved.message() + ")");
-        }
-
-        effects.forEach(effect -> out.println("- " + effect));
+        JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
+        out.println((undo ? "in service again: " : "draining: ") + what() + " ("
+                + saved.path("message").asText() + ")");
     }
 
     private boolean isDrainedAsAWhole(String member) {
@@ -156,8 +141,7 @@ final class OperatorDrain {
             for (Application each : applications().applications()) {
                 String name = each.name();
                 if (isDrained(each)) {
-                    new OperatorDrain(loadBalancer, out, target, Optional.of(name), query.equals(DRY_RUN))
-                            .applyTo(name, true);
+                    new OperatorDrain(loadBalancer, out, target, Optional.of(name)).applyTo(name, true);
                 }
             }
             for (String handle : handles) {
@@ -170,7 +154,7 @@ final class OperatorDrain {
     }
 
     private JsonNode applyToMember(String member, boolean undo) {
-        return loadBalancer.patch(CONFIG + "members/" + ProcessApi.encoded(member) + query, state(undo));
+        return loadBalancer.patch(CONFIG + "members/" + ProcessApi.encoded(member) + COMMENT, state(undo));
     }
 
     private boolean isDrained(Application offered) {
@@ -192,7 +176,7 @@ final class OperatorDrain {
         if (endpoints.isEmpty()) {
             throw new CommandFailure(target + " has no endpoint for the application " + name);
         }
-        return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + query, patch);
+        return loadBalancer.patch(CONFIG + "applications/" + ProcessApi.encoded(name) + COMMENT, patch);
     }
 
     /**

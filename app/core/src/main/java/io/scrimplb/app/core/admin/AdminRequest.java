@@ -45,4 +45,9 @@ public record AdminRequest(
     public String text() {
         return new String(body, StandardCharsets.UTF_8);
     }
+
+    /** Returns whether the client only wants a change to be validated. Any value of {@code dry-run} but {@code false} means yes. */
+    public boolean isDryRun() {
+        return !parameter("dry-run").orElse("false").equals("false");
+    }
 }

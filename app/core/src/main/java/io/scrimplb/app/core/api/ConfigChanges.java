@@ -15,13 +15,12 @@ import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
-import io.scrimplb.app.model.application.Effects;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Saves or previews a change to a configuration document and builds the API response. Thread-safe. */
+/** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
 final class ConfigChanges {
     private final ConfigStore store;
     private final ConfigurationRules rules;
@@ -75,7 +74,7 @@ final class ConfigChanges {
     }
 
     /**
-     * Saves a change to a configuration document, or only reports its effects if the request has {@code dry-run=true}.
+     * Saves a change to a configuration document, or only validates it if the request has {@code dry-run=true}.
      *
      * @param content the new document as a JSON object, or empty to delete the document
      * @param decides the ids of the conflicting revisions that the change resolves
@@ -93,7 +92,7 @@ final class ConfigChanges {
     }
 
     /**
-     * Saves or previews a patch to a configuration document.
+     * Saves or validates a patch to a configuration document.
      *
      * @param patched see {@link Edit#patched}
      */
@@ -113,14 +112,10 @@ final class ConfigChanges {
                 request.caller().name(),
                 request.parameter("comment").orElse(""),
                 patched);
-        Configuration before = store.current();
-        Configuration candidate = before.with(candidate(edit, before));
-        Effects effects = rules.effects(before, candidate);
-        Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                ? Optional.of(dryRun(before, candidate, key, effects))
-                : Confirmation.refusal(request, effects);
-        if (unsaved.isPresent()) {
-            // A preview is not saved, so the store does not validate it. Run the same checks here, so that a preview
+        if (request.isDryRun()) {
+            Configuration before = store.current();
+            Configuration candidate = before.with(candidate(edit, before));
+            // A dry run is not saved, so the store does not validate it. Run the same checks here, so that a dry run
             // reports the same errors as a real change.
             check(
                     expected,
@@ -130,7 +125,7 @@ final class ConfigChanges {
             if (!problems.isEmpty()) {
                 throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
             }
-            return unsaved.get();
+            return dryRun(before, candidate, key);
         }
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         SaveResult saved = store.save(edit);
@@ -140,7 +135,6 @@ final class ConfigChanges {
         }
         json.put("message", saved.replication().message());
         RevisionJson.write(saved.revision(), json);
-        Confirmation.write(effects, json);
         return ReplicatedReply.of(saved.replication(), json).with("ETag", RevisionJson.tag(saved.revision()));
     }
 
@@ -152,14 +146,14 @@ final class ConfigChanges {
         return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());
     }
 
-    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key, Effects effects) {
-        ObjectNode json = Confirmation.preview(effects, Optional.empty());
+    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key) {
+        ObjectNode json = JsonNodeFactory.instance.objectNode().put("message", "valid; nothing was changed");
         ArrayNode changes = json.putArray("changes");
         JsonDiff.write(content(before, key), content(candidate, key), changes);
         return Reply.jsonLine(200, json);
     }
 
-    static ObjectNode content(Configuration configuration, DocumentKey key) {
+    private static ObjectNode content(Configuration configuration, DocumentKey key) {
         return configuration.content(key).map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
     }
 }

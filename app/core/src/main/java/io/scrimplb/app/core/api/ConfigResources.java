@@ -233,9 +233,8 @@ public final class ConfigResources {
     }
 
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
-        ObjectNode sent = DocumentContent.read(request.text());
-        FilterRemovalGuard.check(request, sent, ConfigChanges.content(store.current(), key), sent);
-        return changes.save(request, key, Optional.of(request.text()), Set.of(), changes.expected(request, key));
+        String content = DocumentContent.read(request.text()).toString();
+        return changes.save(request, key, Optional.of(content), Set.of(), changes.expected(request, key));
     }
 
     private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {
@@ -255,7 +254,6 @@ public final class ConfigResources {
             ObjectNode before = current.map(RevisionJson::content).orElseGet(JsonNodeFactory.instance::objectNode);
             Optional<String> basis = changes.basis(request, key, current);
             ObjectNode after = MergePatch.apply(before, patch);
-            FilterRemovalGuard.check(request, patch, before, after);
             try {
                 return changes.save(
                         request, key, Optional.of(after.toString()), Set.of(), basis, MergePatch.keys(patch));

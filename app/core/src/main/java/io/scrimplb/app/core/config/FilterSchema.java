@@ -217,10 +217,6 @@ public final class FilterSchema {
             .filter(kind -> !kind.matches(ALLOW.name()) && !kind.matches(DENY.name()))
             .toList();
 
-    /** Keys of the filters that decide who may use an application. */
-    public static final List<String> ACCESS_FILTERS =
-            KINDS.stream().filter(Key::protects).map(Key::name).toList();
-
     static final ListType<Values> FILTERS = new ListType<>(
             "filters",
             new ObjectType(

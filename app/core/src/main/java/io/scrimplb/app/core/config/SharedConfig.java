@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.proxy.spec.AdminState;
@@ -74,11 +73,6 @@ public record SharedConfig(
     /** Returns the override for an application, or an empty override if there is none. */
     public ApplicationOverride application(String name) {
         return applications.getOrDefault(name, ApplicationOverride.NONE);
-    }
-
-    /** Returns the changes to the static backends since an earlier configuration. */
-    public Difference<ApplicationDefinition> staticBackendsSince(SharedConfig before) {
-        return Difference.by(ApplicationDefinition::name, before.staticBackends, staticBackends);
     }
 
     /** Returns the application names that an operator has reserved for a tenant, each mapped to that tenant. */

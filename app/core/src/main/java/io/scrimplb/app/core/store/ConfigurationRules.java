@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.store;
 
-import io.scrimplb.app.model.application.Effects;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -29,14 +28,6 @@ public interface ConfigurationRules {
             problems.removeAll(problems(current));
         }
         return problems;
-    }
-
-    /**
-     * Returns the effects of switching to {@code candidate}, such as {@code blog has no endpoint left}. Unlike the
-     * validation methods, this method is never called on the store's thread, so it may block.
-     */
-    default Effects effects(Configuration current, Configuration candidate) throws StoreException {
-        return Effects.NONE;
     }
 
     /**

@@ -20,7 +20,6 @@ import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.embedded.EmbeddedStore;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -38,7 +37,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class ConfigResourcesTest {
     private static final ConfigurationRules RULES = new ConfigurationRules() {
@@ -47,11 +45,6 @@ final class ConfigResourcesTest {
             return candidate.contents("applications").getOrDefault("blog", "").contains("wrong")
                     ? List.of("applications/blog: wrong is not a key")
                     : List.of();
-        }
-
-        @Override
-        public Effects effects(Configuration current, Configuration candidate) {
-            return new Effects(List.of("blog has no endpoint left"), List.of(), false);
         }
     };
 
@@ -151,7 +144,6 @@ final class ConfigResourcesTest {
         assertThat(answer.path("message").asText()).isEqualTo("saved on 1 of 1");
         assertThat(answer.path("author").asText()).isEqualTo("anna");
         assertThat(answer.path("comment").asText()).isEqualTo("too slow");
-        assertThat(answer.path("effects").toString()).isEqualTo("[\"blog has no endpoint left\"]");
         Reply read = send("GET", "", "");
         assertThat(text(read)).isEqualTo("{\"weight\":1}\n");
         assertThat(read.headers())
@@ -249,10 +241,9 @@ final class ConfigResourcesTest {
     }
 
     @Test
-    void aDryRunTellsTheEffectAndChangesNothing() throws IOException {
+    void aDryRunListsTheDifferencesAndChangesNothing() throws IOException {
         JsonNode answer = json(send("PUT", "", "{\"weight\":1}", "dry-run=true"));
 
-        assertThat(answer.path("effects")).hasSize(1);
         assertThat(answer.path("changes")).hasSize(1);
         assertThat(send("GET", "", "").status()).isEqualTo(404);
     }
@@ -267,34 +258,5 @@ final class ConfigResourcesTest {
         assertThat(text(broken)).isEqualTo("this is not valid JSON: 1:8: remove the comma before '}'\n");
         assertThat(send("PUT", "", "{\"a\":\"" + "x".repeat(30_000) + "\"}").status())
                 .isEqualTo(422);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PUT", "PATCH"})
-    void aChangeDropsProtectionOnlyByName(String method) throws IOException {
-        json(send("PUT", "", "{\"filters\":[{\"allow\":\"::1\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}"));
-        String other = "{\"filters\":[{\"headers\":{\"request\":{\"set\":{\"X-A\":\"1\"}}}}]}";
-
-        assertThat(text(send(method, "", other))).contains("?remove-filters=allow,headers");
-        assertThat(send(method, "", other, "remove-filters=allow").status()).isEqualTo(422);
-        json(send(method, "", other, "remove-filters=allow,headers"));
-        json(send(method, "", "{\"filters\":null}"));
-    }
-
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            value = {
-                "{'body-bytes':'1k'} | {'filters':[]} | 422",
-                "{'body-bytes':'1k'} | {'body-bytes':null} | 200",
-                "{'filters':[{'allow':'::1'},{'allow':'::/0'}]} | {'filters':[{'allow':'::/0'}]} | 422",
-                "{'remove-filters':'allow','filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 422",
-                "{'filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 200"
-            })
-    void aPutLosesNoProtectionUnnamed(String before, String after, int status) throws IOException {
-        json(send("PUT", "", before.replace('\'', '"')));
-
-        assertThat(send("PUT", "", after.replace('\'', '"')).status()).isEqualTo(status);
     }
 }

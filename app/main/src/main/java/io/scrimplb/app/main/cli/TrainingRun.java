@@ -24,7 +24,7 @@ public final class TrainingRun {
             "jvm-options lb",
             "config show --query lb-engine",
             "healthcheck",
-            "add --yes training=9,training.localhost",
+            "add training=9,training.localhost",
             "validate",
             "status",
             "list",

@@ -3,7 +3,6 @@ package io.scrimplb.app.main.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
@@ -53,9 +52,6 @@ final class HttpsFromTheApiIT {
 
             assertThat(lb.admin("PUT" + ACME, "{'email': 'me@example.com'}").body())
                     .contains("agree-to-terms");
-            JsonNode preview = lb.admin("PUT" + ACME + "?dry-run=true", ACCOUNT).json();
-            assertThat(preview.path("takes-away")).isEmpty();
-            assertThat(preview.path("effects").toString()).contains("blog is served at https://blog.test:" + lb.https);
             lb.admin("PUT" + ACME, ACCOUNT).json();
             await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.secure("blog.test", "GET /", "").body().equals("blog"));
@@ -67,9 +63,7 @@ final class HttpsFromTheApiIT {
             await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.secure("blog.test", "GET /", "").body().equals("blog"));
 
-            assertThat(lb.admin("POST" + ACME + "/revert", "").body())
-                    .startsWith("blog is no longer served at https://blog.test:");
-            lb.admin("POST" + ACME + "/revert?confirm=true", "").json();
+            lb.admin("POST" + ACME + "/revert", "").json();
             await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.plain("blog.test", "GET /").body().equals("blog"));
         }

@@ -135,8 +135,7 @@ class ApplicationCommandsTest {
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
         String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo(
-                        "0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki\nnote: " + HTTPS_NOTE);
+                .isEqualTo("0 wiki is served at " + url + "\nnote: " + HTTPS_NOTE);
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
 
@@ -144,7 +143,7 @@ class ApplicationCommandsTest {
         startBalancer();
         assertThat(get("/wiki")).isEqualTo("wiki");
 
-        assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki\nnote: wiki loses " + url + " to site");
+        assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki");
         await().until(() -> get("/wiki").equals("site"));
         // The status changes after the routes.
         await().until(() -> balancer.status().registry().applications().size() == 1);
@@ -153,31 +152,12 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void thePreviewOfALocalNameSaysHowToGetHttps() throws Exception {
-        AdminClient admin = AdminClient.named(
-                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
-        String path = "/api/v1/config/static-backends/blog?dry-run=true";
-        String body = "{\"addresses\": \"192.0.2.1:80\", \"domains\": \"blog.localhost\"}";
-
-        assertThat(admin.send("PUT", path, body, PATIENCE).json().toString()).contains(HTTPS_NOTE);
-        assertThat(admin.send("PUT", path, body.replace("localhost", "example.com"), PATIENCE)
-                        .json()
-                        .toString())
-                .contains("is served at")
-                .doesNotContain(HTTPS_NOTE);
-    }
-
-    @Test
-    void anApplicationIsReplacedOnlyOnPurposeAndAProtectedPathIsNotOpenedUnasked() throws Exception {
+    void addNamesWhatItReplacesAndRemoveReopensAProtectedPath() throws Exception {
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
                 .isEqualTo("0 wiki is served at http://b.test:" + port + "/\nnote: " + HTTPS_NOTE);
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/admin"))
-                .startsWith("1 ")
-                .contains(
-                        "it replaces wiki=" + wiki + ",b.test",
-                        "wiki is no longer served at http://b.test:",
-                        "site loses");
-        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/admin")).startsWith("0 ");
+                .startsWith("0 ")
+                .contains("it replaces wiki=" + wiki + ",b.test");
         assertThat(get("/admin")).isEqualTo("wiki");
 
         AdminClient admin = AdminClient.named(
@@ -193,10 +173,7 @@ class ApplicationCommandsTest {
                 .isTrue();
         await().until(() -> !get("/admin").equals("wiki"));
 
-        assertThat(scrimp("remove", "wiki"))
-                .startsWith("1 ")
-                .contains("/admin to site, which lacks its allow list; add --yes");
-        assertThat(scrimp("remove", "--yes", "wiki")).startsWith("0 ");
+        assertThat(scrimp("remove", "wiki")).startsWith("0 ");
         await().until(() -> get("/admin").equals("site"));
     }
 
@@ -315,8 +292,8 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "reverse=" + wiki + ",reverse.test/a")).startsWith("0 ");
 
         for (int i = 0; i < options.size(); i++) {
-            assertThat(scrimp("add", "-y", "forward", options.get(i))).startsWith("0 ");
-            assertThat(scrimp("add", "-y", "reverse", options.get(options.size() - 1 - i)))
+            assertThat(scrimp("add", "forward", options.get(i))).startsWith("0 ");
+            assertThat(scrimp("add", "reverse", options.get(options.size() - 1 - i)))
                     .startsWith("0 ");
         }
 
@@ -332,7 +309,7 @@ class ApplicationCommandsTest {
                 scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
         await().until(() -> get("/wiki").contains("Back soon"));
 
-        assertThat(scrimp("add", "-y", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
+        assertThat(scrimp("add", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
 
         assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
     }
@@ -342,7 +319,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "wiki=a.test/wiki", "--redirect", "https://example.com"))
                 .startsWith("0 ");
 
-        assertThat(scrimp("add", "--yes", "wiki=" + wiki)).startsWith("0 ");
+        assertThat(scrimp("add", "wiki=" + wiki)).startsWith("0 ");
 
         assertThat(get("/wiki")).isEqualTo("wiki");
     }
@@ -387,7 +364,7 @@ class ApplicationCommandsTest {
                                 "127.0.0.1",
                                 balancer.adminAddress().orElseThrow().getPort()),
                         Optional.of(TOKEN))
-                .send("PUT", LocalApplicationResources.PATH + "/" + name + "?confirm=true", body, PATIENCE);
+                .send("PUT", LocalApplicationResources.PATH + "/" + name, body, PATIENCE);
     }
 
     @Test
@@ -524,7 +501,7 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void removeAsksIfAnotherDefinitionWouldGoOnServingTheApplication() throws Exception {
+    void removeSaysThatAnotherDefinitionRemains() throws Exception {
         balancer.close();
         flags = List.of(ApplicationFlag.parse("blog=" + wiki + ",b.test"));
         Files.writeString(apps.resolve("blog.yaml"), "{port: 1, domains: b.test, filters: [{allow: 192.0.2.1}]}");
@@ -532,14 +509,9 @@ class ApplicationCommandsTest {
         Files.writeString(apps.resolve("second.yaml"), "{name: shop, port: 3, domains: c.test}");
         startBalancer();
 
-        assertThat(scrimp("remove", "blog"))
-                .startsWith("1 ")
-                .contains("will continue to be served from the definition in --app");
-        assertThat(scrimp("remove", "shop"))
-                .startsWith("1 ")
-                .contains("will continue to be served from the definition in another file");
-        assertThat(scrimp("remove", "--yes", "shop")).startsWith("0 ").contains("will continue to be served");
-        assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("will continue to be served");
+        assertThat(scrimp("remove", "blog")).startsWith("0 ").contains("still defined in --app");
+        assertThat(scrimp("remove", "shop")).startsWith("0 ").contains("still defined in");
+        assertThat(scrimp("remove", "shop")).startsWith("0 ").doesNotContain("still defined in");
     }
 
     @Test
@@ -731,24 +703,8 @@ class ApplicationCommandsTest {
         assertThat(run(there, "add", "listed=" + wiki + ",b.test", "--allow", "file:/srv/list"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
-        AdminClient admin = AdminClient.named(
-                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
-        assertThat(admin.send(
-                                "PATCH",
-                                "/api/v1/config/applications/site",
-                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
-                                PATIENCE)
-                        .ok())
-                .isTrue();
-        await().until(() -> !get("/").equals("site"));
-        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
-                .startsWith("1 ")
-                .contains("site loses", "which lacks its allow list");
-        assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
+        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(admin.send("PATCH", "/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
-                        .ok())
-                .isTrue();
         assertThat(directory.resolve("backend/backend/apps.d/wiki.yaml"))
                 .content()
                 .contains("port: " + wiki);

@@ -84,25 +84,11 @@ class OperatorDrainTest {
     }
 
     @Test
-    void drainsAllOfABackendAndSaysWhatFollows() {
+    void drainsAllOfABackend() {
         assertThat(run("--backend", "web-1")).isZero();
 
         assertThat(changes).containsExactly("members/web-1 {\"state\":\"draining\"}");
-        assertThat(out.toString().lines())
-                .containsExactly("draining: web-1 (saved on 2 of 2)", "- blog has no endpoint left");
-    }
-
-    @Test
-    void aDryRunSaysWhatWouldFollowAndChangesNothing() {
-        assertThat(run("--backend", "web-1", "--dry-run")).isZero();
-        assertThat(run("--backend", "web-1", "blog", "--dry-run")).isZero();
-        documents.put("applications", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"draining\"}}}");
-        assertThat(run("--backend", "web-1", "--undo", "--dry-run")).isZero();
-
-        assertThat(changes).isEmpty();
-        assertThat(out.toString()).contains("nothing was changed", "- blog has no endpoint left");
-        assertThat(run("--dry-run")).isEqualTo(2);
-        assertThat(run("--backend", "web-1", "--dry-run", "--wait")).isEqualTo(2);
+        assertThat(out.toString().lines()).containsExactly("draining: web-1 (saved on 2 of 2)");
     }
 
     /** Such as the old and the new version of an application. */
@@ -214,10 +200,8 @@ class OperatorDrainTest {
     }
 
     private Reply changed(AdminRequest request) {
-        if (request.parameter("dry-run").isEmpty()) {
-            changes.add(request.variable("kind") + "/" + request.variable("name") + " " + request.text());
-        }
-        return json("{\"message\":\"saved on 2 of 2\",\"effects\":[\"blog has no endpoint left\"]}");
+        changes.add(request.variable("kind") + "/" + request.variable("name") + " " + request.text());
+        return json("{\"message\":\"saved on 2 of 2\"}");
     }
 
     private static Reply json(String text) {

@@ -260,29 +260,6 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    void aDefinitionOfThisMachineThatIsLeftOutServesAfterTheCommandThatTheStatusNames() throws Exception {
-        String inForce = ", static-backends: [{addresses: '127.0.0.1:" + RefusingAddress.portForLater() + "', "
-                + PROTECTED + "}]";
-        Balancer lb = new Balancer("lb", "one", inForce);
-        define(lb.apps, PROTECTED.replace("192.0.2.0/24", "127.0.0.0/8"));
-        await().untilAsserted(() ->
-                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("scrimp remove admin"));
-        assertThat(lb.scrimp("remove", "admin"))
-                .startsWith("1 ")
-                .contains("would delete a definition of", "not currently in effect", "--yes");
-
-        Files.writeString(lb.file, Files.readString(lb.file).replace(inForce, ""));
-        lb.startAgain();
-        lb.awaitAdmin(CLOSED);
-
-        assertThat(lb.scrimp("remove", "admin"))
-                .startsWith("0 admitted the excluded endpoints of admin")
-                .contains("endpoints with different filters now receive requests")
-                .doesNotContain("removed");
-        lb.awaitAdmin(OPEN);
-    }
-
-    @Test
     void aFileWithATypoFromTheStartClosesItsHostUntilItIsCorrected() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("lb.d"));
         define(apps, "name: admin, domains: b.test, filtres: [{allow: 192.0.2.0/24}");

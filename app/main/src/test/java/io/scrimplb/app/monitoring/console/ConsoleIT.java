@@ -252,7 +252,7 @@ class ConsoleIT {
     }
 
     @Test
-    void anApplicationGetsAPasswordHeadersAndAHealthCheckInAFormAndLosesThemOnlyAfterAConfirmation() throws Exception {
+    void anApplicationGetsAPasswordHeadersAndAHealthCheckInAFormAndLosesThePasswordAgain() throws Exception {
         go("/add");
         browser.click("[name=place][value=address]");
         assertThat(browser.text("main")).contains("Fill in a name and its address.");
@@ -284,19 +284,14 @@ class ConsoleIT {
         assertThat(served("notes")).startsWith("HTTP/1.1 401");
 
         browser.press("Edit");
-        browser.awaitText(".effects", "Nothing changes");
         browser.click("[name=login][value=none]");
-        browser.awaitText(".losses", "password");
-        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
-                .isEqualTo(true);
-        browser.click("[name=confirmed]");
         browser.press("Save");
         Browser.until("it is public", () -> served("notes").startsWith("HTTP/1.1 200"));
         assertThat(served("notes")).containsIgnoringCase("x-frame-options: DENY");
     }
 
     @Test
-    void aRedirectTakesALiveDomainOnlyAfterAConfirmationAndGivesItBack() throws Exception {
+    void aRedirectTakesALiveDomainAndGivesItBack() throws Exception {
         cluster.join("www", "1.0.0");
         Browser.until("it is served", () -> served("www").startsWith("HTTP/1.1 200"));
         go("/add");
@@ -305,10 +300,6 @@ class ConsoleIT {
         browser.type("[name=location]", "example.com");
         browser.type("[name=domains]", "www.test");
 
-        browser.awaitText(".losses", "www.test");
-        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
-                .isEqualTo(true);
-        browser.click("[name=confirmed]");
         browser.press("Add application");
         Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
 
@@ -331,7 +322,6 @@ class ConsoleIT {
 
         int port = RefusingAddress.portForLater();
         browser.type("[name=listenPort]", Integer.toString(port));
-        browser.awaitText("main", "game is served at udp://*:" + port);
         browser.picture("udp-form");
         browser.press("Add application");
         browser.awaitText("main", "Port " + port + "/udp");
@@ -377,11 +367,9 @@ class ConsoleIT {
         Files.writeString(file, commented);
 
         browser.press("Edit");
-        browser.awaitText(".effects", "Nothing changes");
         browser.press("Add a header");
         browser.type("[name=header-name]", "X-Frame-Options");
         browser.type("[name=header-value]", "DENY");
-        browser.awaitNoLine(".effects", "Nothing changes.");
         browser.press("Save");
 
         Browser.until("the header is set", () -> served("diary").contains("DENY"));
@@ -394,7 +382,7 @@ class ConsoleIT {
         open("shop");
 
         browser.press("Drain " + address);
-        browser.awaitText("dialog .effects", address + " gets no new requests");
+        browser.awaitText("dialog", "out of service?");
         browser.picture("drain");
         assertThat(browser.barriers()).isEmpty();
         browser.press("Take out of service");
@@ -405,7 +393,7 @@ class ConsoleIT {
         // The events keep the undo when the page is loaded anew.
         browser.open(cluster.url() + "?again#/events?filter=applications/shop");
         browser.press("Undo: shop");
-        browser.awaitText("dialog .effects", "gets requests again");
+        browser.awaitText("dialog", "Undo this change?");
         browser.press("Undo");
         browser.awaitText("#events", "Undo: shop");
         assertThat(cluster.send("GET", "config/applications/shop", "")).doesNotContain("draining");
@@ -419,14 +407,14 @@ class ConsoleIT {
         browser.awaitText("#versions", "It waits, because it is not compatible with 2.4.2");
         browser.awaitText("#endpoints", "another version serves");
 
-        decide("Promote", "2.4.2 gets no requests", "promoted 2.5.1");
-        decide("Roll back", "2.4.2 serves", "rolled it back");
-        decide("Resume", "2.5.1 waits", "It waits");
+        decide("Promote", "promoted 2.5.1");
+        decide("Roll back", "rolled it back");
+        decide("Resume", "It waits");
     }
 
-    private static void decide(String decision, String effect, String result) {
+    private static void decide(String decision, String result) {
         browser.press(decision + " 2.5.1");
-        browser.awaitText("dialog .effects", effect);
+        browser.awaitText("dialog", decision + " 2.5.1");
         browser.press(decision);
         browser.awaitText("#versions", result);
     }
@@ -436,12 +424,12 @@ class ConsoleIT {
         go("/machines");
         browser.awaitText("#machines", "blog");
         browser.press("Drain");
-        browser.awaitText("dialog .losses", "no endpoint left");
+        browser.awaitText("dialog", "answers 503");
         browser.press("Take out of service");
         browser.awaitText("#machines", "out of service, safe to stop");
 
         browser.press("Put back");
-        browser.awaitText("dialog .effects", "gets requests again");
+        browser.awaitText("dialog", "back into service?");
         browser.press("Put back");
         Browser.until("it is back", () -> !browser.text("#machines").contains("out of service"));
     }
@@ -515,29 +503,16 @@ class ConsoleIT {
     }
 
     @Test
-    void aMaintenanceIsAnnouncedWithTheTimeOfTheReader() throws Exception {
-        cluster.add("closing");
-        open("closing");
-
-        browser.press("Maintenance");
-
-        browser.awaitText("dialog .effects", "closing is closed until");
-        assertThat(browser.text("dialog .effects")).containsPattern("until (\\d+ \\w+\\D+)?\\d\\d:\\d\\d$");
-        browser.press("Cancel");
-    }
-
-    @Test
     void aChangeDoesNotOverwriteThatOfAnotherOperator() throws Exception {
         String address = cluster.add("wiki").get(0);
         open("wiki");
         browser.press("Weight of " + address);
         browser.type("dialog [name=weight]", "50");
-        browser.awaitText("dialog .effects", "weight 50 instead of 100");
 
         cluster.send("PATCH", "config/applications/wiki", "{\"endpoints\":{\"" + address + "\":{\"weight\":20}}}");
         browser.press("Set weight");
 
-        browser.awaitText("dialog [role=alert]", "Review the effects again");
+        browser.awaitText("dialog [role=alert]", "Review that change");
         assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":20");
         browser.press("Set weight");
         Browser.until("it is saved", () -> browser.text("dialog").isEmpty());
@@ -560,7 +535,7 @@ class ConsoleIT {
         browser.awaitText("#endpoints", addresses.get(1));
         tabTo("Drain " + addresses.get(1));
         browser.keys(Keys.ENTER);
-        browser.awaitText("dialog .effects", "gets no new requests");
+        browser.awaitText("dialog", "out of service?");
         tabTo("Take out of service");
         browser.keys(Keys.ENTER);
         browser.awaitText("#endpoints", "safe to stop");

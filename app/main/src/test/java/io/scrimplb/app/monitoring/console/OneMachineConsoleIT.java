@@ -50,9 +50,8 @@ class OneMachineConsoleIT {
             browser.awaitText("#settings", "Defined in " + file);
             browser.awaitText("#settings", "diary.test has a certificate valid until");
             browser.press("Edit");
-            assertShowsWithoutClusterTerms(browser, ".effects", "Nothing changes");
+            assertShowsWithoutClusterTerms(browser, ".editor", "Equivalent YAML");
             browser.type("[name=allow]", "192.0.2.0/24");
-            browser.awaitNoLine(".effects", "Nothing changes.");
             browser.press("Save");
 
             browser.awaitText("#settings", "192.0.2.0/24");

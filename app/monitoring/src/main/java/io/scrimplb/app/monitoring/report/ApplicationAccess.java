@@ -8,7 +8,6 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
-import io.scrimplb.app.routing.registry.RouteChanges;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -76,7 +75,10 @@ final class ApplicationAccess {
                         .limit(MAX_MACHINES));
         List<FilterSpec> inForce = filters.getOrDefault(application.name(), List.of());
         protection(
-                RouteChanges.reached(inForce),
+                // No request gets past an unconditional response.
+                inForce.stream()
+                        .takeWhile(filter -> !(filter instanceof RespondSpec))
+                        .toList(),
                 routes.stream().map(Route::host).distinct().toList(),
                 row);
         for (FilterSpec filter : inForce) {

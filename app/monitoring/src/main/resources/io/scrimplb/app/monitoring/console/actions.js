@@ -21,7 +21,7 @@ export function drain(application, endpoint) {
   change({
     ...outOfService,
     title: `Take ${endpoint.label} out of service?`,
-    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.`,
+    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now. If no endpoint is left, clients get 503.`,
     step: ({ state }) => ({ ...ofEndpoint(application, endpoint, { state }), comment: `${verb(state)} ${endpoint.label} for ${application}` }),
   });
 }
@@ -63,7 +63,7 @@ export function drainMachine(machine, problems) {
   change({
     ...outOfService,
     title: `Take ${machine.label} out of service?`,
-    text: `Requests in flight are allowed to finish.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
+    text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
     step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.label}` }),
   });
 }

@@ -1,6 +1,6 @@
 // The form that adds or changes an application, with the same as YAML beside it.
 import { applicationPath, find, read, readDocument, send } from './api.js';
-import { change, Effects, save, usePreview } from './changes.js';
+import { change, save } from './changes.js';
 import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { applicationOf, Problems, Routes } from './overview.js';
@@ -13,8 +13,7 @@ import {
   useFields, useRef, useResource, useState,
 } from './ui.js';
 
-/** The preview names each filter that goes, so the API need not ask about them again. */
-const PREVIEWED = { 'remove-filters': 'allow,deny,auth,headers,respond,rate-limit' };
+const TYPING = 350; // ms without a key before a password is hashed
 
 const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS passthrough'], ['udp', 'UDP']];
 const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
@@ -56,14 +55,9 @@ function missing(values, start, wantsHttps) {
 
 const isRemote = ({ place }) => place === 'new' || place === 'machine';
 
-/** Another machine announces its routes itself. To learn beforehand whom they hurt, this asks about the same ones at an unused address. */
-const routeProbe = values => ({
-  probe: true, document: `static-backends/${values.name}`, method: 'PUT', body: routeOf({ ...values, place: 'address', target: '192.0.2.1:80' }),
-});
-
 /** The step that writes the file of an application of this machine. It names only the keys that have changed, so the others keep their form. */
 function fileStep(values, start, hashOf) {
-  const step = (body, summary) => ({ method: 'POST', path: 'local-applications', body, summary });
+  const step = body => ({ method: 'POST', path: 'local-applications', body });
   if (!start.file) return step({ application: flagOf(values), settings: settingsOf(values, {}, hashOf) });
   const keysOf = fields => {
     const { domains, paths, protocol, 'listen-port': port } = routeOf(fields);
@@ -71,30 +65,33 @@ function fileStep(values, start, hashOf) {
   };
   const before = keysOf(start.values), target = values.target === start.values.target ? '' : values.target.trim();
   const changed = Object.entries(keysOf(values)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]));
-  const parts = [...target ? ['the target'] : [], ...changed.map(([key]) => key)];
-  return parts.length > 0 && step({
+  return (target || changed.length > 0) && step({
     application: `${values.name}=${target}`, settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])), revision: start.file.revision,
-  }, `changes ${list(parts)} in ${start.file['defined-in']}`);
+  });
+}
+
+/** Adds the passwords of the form to hashes, a map from password to hash. */
+async function hashPasswords({ login, users }, hashes) {
+  for (const { password } of login === 'password' ? users : []) {
+    if (!password || hashes.has(password)) continue;
+    const { hash } = await send('POST', 'password-hashes', { password });
+    // Another call may have been quicker, and its hash is on the page already.
+    if (!hashes.has(password)) hashes.set(password, hash);
+  }
 }
 
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
   const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
   if (!start.document && await find(applicationPath(name))) throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
-  for (const { password } of values.login === 'password' ? values.users : []) {
-    if (!password || hashes.has(password)) continue;
-    const { hash } = await send('POST', 'password-hashes', { password });
-    // Another preview may have been quicker, and its hash is on the page already.
-    if (!hashes.has(password)) hashes.set(password, hash);
-  }
+  await hashPasswords(values, hashes);
   const { content: before = {}, revision } = start.document ?? await readDocument(`${kind}/${name}`);
   const hashOf = password => hashes.get(password), inFile = place === 'local' && (start.inFile ?? true);
   const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, hashOf) };
   return [
-    !inFile && JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision, query: PREVIEWED },
+    !inFile && JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
     wantsHttps && acmeStep(values.email),
     place === 'local' && fileStep(values, start, hashOf),
-    isRemote(values) && routeProbe(values),
   ].filter(Boolean);
 }
 
@@ -199,7 +196,7 @@ const Health = ({ values, field }) => html`
 
 function remove({ name, place }) {
   change({
-    title: `Remove ${name}?`, text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`, action: `Remove ${name}`,
+    title: `Remove ${name}?`, text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`, action: `Remove ${name}`, danger: true,
     step: () => ({
       method: 'DELETE', comment: `Remove ${name}`,
       ...place === 'local' ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
@@ -213,24 +210,25 @@ function Form({ start, onCommand }) {
   const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
   const { name, place } = values, remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
-  const lack = missing(values, start, wantsHttps), [attempt, setAttempt] = useState(0), input = JSON.stringify([values, attempt]);
-  const preview = usePreview(lack ? null : () => plan(values, start, wantsHttps, hashes), input);
-  const [confirmed, setConfirmed] = useState(''), losses = preview.losses?.join('\n') ?? '';
-  const ready = preview.current && preview.steps && (preview.steps.length > 0 || remote) && (!losses || confirmed === losses) && !busy;
+  const lack = missing(values, start, wantsHttps), ready = !lack && !busy, [, setHashCount] = useState(0);
+  useEffect(() => {
+    const timer = setTimeout(() => hashPasswords(values, hashes).then(() => setHashCount(hashes.size), setFailure), TYPING);
+    return () => clearTimeout(timer);
+  }, [values.login, values.users]);
 
   async function submit(event) {
     event.preventDefault();
     if (!ready) return;
     setBusy(true);
     try {
+      const steps = await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
       const invitation = place === 'new' && await send('POST', 'invitations', {});
-      if (preview.steps.length) await save(preview, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
+      if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
       if (remote) onCommand({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
       else location.hash = applicationLink(name);
     } catch (error) {
       setFailure(error.status === 412 ? new Error(`${error.message}. Reload this page to see that change`) : error);
-      if (error.status === 409) setAttempt(attempt + 1);
       setBusy(false);
     }
   }
@@ -259,12 +257,11 @@ function Form({ start, onCommand }) {
         ${hasChecks(values) && html`<${Health} values=${values} field=${field} />`}
       </div>
       <div class="aside">
-        <${Card} title="What will happen">
-          ${lack ? html`<p class="dim">${lack}</p>` : html`<${Effects} preview=${preview} none=${remote ? 'You get a command to paste on the machine.' : undefined} />`}
-          ${!lack && losses && html`<${Check} name="confirmed" value=${confirmed === losses} onChange=${yes => setConfirmed(yes ? losses : '')}>Yes, apply this change<//>`}
+        <${Card} title="Save">
+          ${lack && html`<p class="dim">${lack}</p>`}
           <${Failure} error=${failure} />
           <div class="buttons">
-            <button class=${!lack && losses ? 'danger' : 'main'} disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
+            <button class="main" disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
             <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
             ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values)}>Remove…</button>`}
           </div>

@@ -7,13 +7,11 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.api.Confirmation;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.AnnouncementRequest;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -74,7 +72,14 @@ public final class AnnouncementResources {
                 new Resource("DELETE", ONE, Access.ANNOUNCE, this::end));
     }
 
+    private static void refuseDryRun(AdminRequest request) throws RequestRefusedException {
+        if (request.isDryRun()) {
+            throw new RequestRefusedException(400, "nothing was changed; announcements do not support dry-run");
+        }
+    }
+
     private Reply announce(AdminRequest request) throws IOException {
+        refuseDryRun(request);
         try {
             Duration length = value("lease", LENGTH, request.parameter("lease").orElse(DEFAULT_LENGTH));
             AnnouncementRequest announced = read(request);
@@ -89,18 +94,8 @@ public final class AnnouncementResources {
                     request.caller().credential(),
                     request.caller().name(),
                     length);
-            Effects effects = await(leases.effectsOf(wanted));
-            Optional<Reply> unsaved = Confirmation.isDryRun(request)
-                    ? Optional.of(json(200, Confirmation.preview(effects, Optional.empty())))
-                    : Confirmation.refusal(request, effects);
-            if (unsaved.isPresent()) {
-                return unsaved.get();
-            }
             LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
             ObjectNode json = mapper.createObjectNode();
-            if (!effects.takesAway().isEmpty()) {
-                Confirmation.write(effects, json);
-            }
             boolean served = write(lease.result(), json);
             Replication replication = lease.replication();
             String message = withMissing(json.path("message").asText(), replication);
@@ -147,9 +142,7 @@ public final class AnnouncementResources {
     }
 
     private Reply end(AdminRequest request) throws IOException {
-        if (Confirmation.isDryRun(request)) {
-            return Reply.text(400, "nothing was changed; dry-run is not supported when deleting an announcement");
-        }
+        refuseDryRun(request);
         String name = request.variable("name");
         Claims claims = request.caller().claims();
         InetAddress client = withoutZone(request.client());

@@ -8,7 +8,6 @@ import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.core.feature.Feature;
@@ -17,18 +16,17 @@ import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.StoreException;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.StaticBackends;
-import io.scrimplb.app.routing.control.ChangeEffects;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,6 +51,10 @@ import java.util.stream.Stream;
 public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Timeout for the proxy to apply a reloaded configuration. */
     private static final long RELOAD_SECONDS = 10;
+
+    /** Protocols of applications whose requests the load balancer does not see. */
+    private static final List<String> NOT_HTTP =
+            List.of(ApplicationProtocol.TCP.label(), ApplicationProtocol.TLS.label(), ApplicationProtocol.UDP.label());
 
     private final ListenDefaults listen;
     /**
@@ -164,15 +166,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     RegistryPolicy policy() {
-        return policy(shared());
-    }
-
-    private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
         // We serve local directories and Unix sockets through internal ports. A backend must not register such a port
         // as its own endpoint, because that bypasses the site's access filters.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
-        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
+        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared());
     }
 
     /** Resubmits the policy to the control loop, for example after this load balancer's addresses have changed. */
@@ -337,24 +335,29 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             Configuration current, Configuration candidate, RegistryStatus known) {
         SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
         return Stream.concat(
-                        changed.problems().stream().map(Problem::toString),
-                        ChangeEffects.misfits(changed.config(), known).stream())
+                        changed.problems().stream().map(Problem::toString), misfits(changed.config(), known).stream())
                 .toList();
     }
 
-    @Override
-    public Effects effects(Configuration current, Configuration candidate) throws StoreException {
-        synchronized (candidateLock) {
-            DocumentPreview.Side before = side(current);
-            DocumentPreview.Side after = side(candidate);
-            Optional<String> refusal =
-                    StaticBackendLimit.refusal(after.applications().size());
-            if (refusal.isPresent()
-                    && after.applications().size() > before.applications().size()) {
-                throw new StoreException(StoreException.Kind.LIMIT, refusal.get());
-            }
-            return new DocumentPreview(loaded.config().loadBalancer(), startedTls, control).of(before, after);
-        }
+    /**
+     * Returns errors for settings that do not fit an application's protocol, such as an HTTP filter on a TCP
+     * application. Such a setting could take the application offline or leave it unprotected.
+     */
+    private static List<String> misfits(SharedConfig changed, RegistryStatus known) {
+        Stream<String> ofUdp = known.applications().stream()
+                .filter(ApplicationStatus::isUdp)
+                .flatMap(one -> changed.application(one.name()).settings().notForUdp().stream()
+                        .map(key -> "applications/" + one.name() + ": " + key
+                                + " does not work with protocol udp; remove it"));
+        Stream<String> ofHttp = known.applications().stream()
+                .filter(one -> one.protocol() != null && NOT_HTTP.contains(one.protocol()))
+                .filter(one -> changed.application(one.name())
+                        .settings()
+                        .needsHttp(ApplicationProtocol.TLS.label().equals(one.protocol())))
+                .map(one -> "applications/" + one.name()
+                        + ": has a filter, condition or limit that needs HTTP, but the protocol is " + one.protocol()
+                        + "; use only the 'allow' and 'deny' filters, and only 'clients' conditions");
+        return Stream.concat(ofHttp, ofUdp).toList();
     }
 
     @Override
@@ -363,11 +366,6 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
                 .thenApply(status -> true)
                 .completeOnTimeout(false, RELOAD_SECONDS, TimeUnit.SECONDS)
                 .join();
-    }
-
-    private DocumentPreview.Side side(Configuration configuration) {
-        SharedConfig shared = read(configuration).config();
-        return new DocumentPreview.Side(policy(shared), staticBackends.preview(staticBackendConfigs(shared)));
     }
 
     private SharedConfigReader.Result read(Configuration all) {

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -186,25 +185,6 @@ public final class LeaseService implements Feature {
             boolean known = before != null && before.endpoint().equals(wanted);
             Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;
             return tried(lease, known).thenCombine(replicated.put(List.of(lease), timeout), Stored::new);
-        });
-    }
-
-    /**
-     * Previews the side effects of granting a lease, such as taking a route from another application, so that the
-     * operator can confirm them. Only the operator's requests are previewed. The result is empty for a tenant's
-     * request, and for a renewal that changes nothing.
-     */
-    public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
-        return onWorker(() -> {
-            CompletableFuture<Effects> effects = CompletableFuture.completedFuture(Effects.NONE);
-            if (!opened || !request.claims().isOperator()) {
-                return effects;
-            }
-            LeasedEndpoint wanted = leased(request);
-            Lease before = table.find(wanted.id());
-            return before != null && before.endpoint().application().equals(wanted.application())
-                    ? effects
-                    : control.ask(registry -> registry.effectsOf(wanted));
         });
     }
 

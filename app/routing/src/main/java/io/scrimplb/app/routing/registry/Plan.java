@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
@@ -209,20 +208,6 @@ public final class Plan {
      */
     boolean isOutdated(Moment now) {
         return deadline.filter(now::hasReached).isPresent() || !now.startedAt().equals(time.startedAt());
-    }
-
-    /**
-     * Returns the changes to routing and access control since an earlier plan.
-     *
-     * @param changed the applications that the user is editing. Taking a route from any other application may require
-     *     confirmation
-     */
-    public Effects effectsSince(Plan before, Set<String> changed) {
-        Effects effects = RouteChanges.of(before.spec, spec, changed);
-        List<String> notes = localHttpsNotes(changed);
-        return notes.isEmpty() || notes.equals(before.localHttpsNotes(changed))
-                ? effects
-                : effects.and(new Effects(List.of(), notes, false));
     }
 
     private List<UpstreamSpec> upstreams() {

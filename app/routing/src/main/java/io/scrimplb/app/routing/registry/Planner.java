@@ -73,15 +73,6 @@ public final class Planner {
         return new Plan(planner.sources, policy, planner.applications, previous, now);
     }
 
-    /**
-     * Computes the routing plan for a proposed configuration, without applying it. Tenants normally wait briefly for
-     * their routes after startup, but the preview skips that wait.
-     */
-    public static Plan preview(Plan current, RegistryPolicy policy, List<StaticBackend> backends) {
-        Sources sources = current.sources().withStaticBackends(backends, true);
-        return plan(sources, current.policy().with(policy).withLimitedWait(false), current, current.time());
-    }
-
     /** Returns the current members, leases and static backends, with the applications that they announce. */
     Sources sources() {
         return sources;

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.process.ClockSteps;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -232,11 +231,7 @@ public final class Registry {
         if (known == null || facts == null) {
             return Optional.empty();
         }
-        Placements placements = new Placements(plan(), now());
-        return inquiry.question() == Inquiry.Question.REMOVING
-                ? removals(member, inquiry.application())
-                        .map(removals -> placements.ofRemoval(known, facts, inquiry, removals))
-                : Optional.of(placements.of(known, facts, inquiry, isOpen));
+        return Optional.of(new InquiryAnswer(plan(), now()).of(known, facts, inquiry, isOpen));
     }
 
     /**
@@ -255,11 +250,10 @@ public final class Registry {
     /**
      * Computes the changes that free an application's URLs after a member has removed it on purpose. A protected
      * application's URLs otherwise keep answering 503, as they do after a crash.
-     *
-     * @param application the application, or a placeholder with its name; see {@link Inquiry.Question#REOPENING}
+     * @param nameOrUrl the name of the application, or the URL of one of its routes
      * @return the changes to pass to {@link #mergeClosedPaths}, or empty if the member has not sent an announcement yet
      */
-    public Optional<List<ClosedPath>> removals(Member member, Application application) {
+    public Optional<List<ClosedPath>> removals(Member member, String nameOrUrl) {
         MemberSource known = sources().find(member);
         MemberFacts facts = provenBy(known);
         if (known == null || facts == null) {
@@ -267,24 +261,14 @@ public final class Registry {
         }
         ApplicationTable applications = applications();
         Claims rights = OfferIntake.comparable(facts.claims());
-        boolean byName = application.isClosed();
         List<ClosedPath> removals = new ArrayList<>(applications
                 .closed()
                 .removals(
-                        application.name(),
+                        nameOrUrl,
                         rights,
-                        source -> !byName && source.equals(known.handle()),
-                        name -> byName && applications.waitsForRemoval(name),
+                        source -> source.equals(known.handle()),
+                        applications::waitsForRemoval,
                         clock.instant()));
-        if (!byName) {
-            // Removing an application from one backend must not expose URLs that other backends still need protected.
-            // So keep the entries of other owners, and those of applications with a disconnected backend that may
-            // return.
-            removals.removeIf(entry -> !entry.rights().equals(rights)
-                    || Optional.ofNullable(applications.applications().get(entry.name()))
-                            .filter(shared -> !shared.retained().isEmpty())
-                            .isPresent());
-        }
         return Optional.of(removals);
     }
 
@@ -338,13 +322,6 @@ public final class Registry {
         Source.Configuration before = sources().configuration();
         return update(
                 sources().with(new Source.Configuration(before.backends(), before.complete(), List.copyOf(closed))));
-    }
-
-    /** Predicts the effects of adding a leased endpoint, without adding it. */
-    public Effects effectsOf(LeasedEndpoint application) {
-        return Placements.needsPreview(application, planner.intake(), applications())
-                ? new Placements(plan(), now()).ofLease(application)
-                : Effects.NONE;
     }
 
     /**

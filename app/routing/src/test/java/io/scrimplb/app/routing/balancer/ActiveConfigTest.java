@@ -7,19 +7,12 @@ import io.scrimplb.app.core.certificates.CertificateFileWatcher;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.schema.Key;
-import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.local.LocalApplications;
@@ -58,24 +51,6 @@ final class ActiveConfigTest {
             {"load-balancer-config": {"queue-size": %s, "static-backends": [
               {"name": "legacy", "addresses": ["10.0.0.7:1"], "domains": ["old.test"]}]}}""";
 
-    /** Stands in for the module that orders certificates, on which this module does not depend. */
-    private static final class AuthoritySection implements ConfigSection {
-        private static final Key<String> HOST = Key.of("host", ScalarTypes.TEXT, "The host of the authority.");
-        private static final Key<Values> AUTHORITY = Key.of("authority", ObjectType.optional(HOST), "The authority.");
-
-        private record Authority(Optional<TlsConfig.Ordering> certificateOrdering) implements RoutingHints {}
-
-        @Override
-        public Key<Values> key() {
-            return AUTHORITY;
-        }
-
-        @Override
-        public Record toConfig(Values section, Values root) {
-            return new Authority(Optional.of(new TlsConfig.Ordering(Optional.empty(), section.find(HOST))));
-        }
-    }
-
     @TempDir
     private Path directory;
 
@@ -106,7 +81,7 @@ final class ActiveConfigTest {
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         config = new ActiveConfig(
-                new ConfigLoader(new ConfigSchema(List.of(new AuthoritySection())), Map.of(), List.of())
+                new ConfigLoader(new ConfigSchema(List.of()), Map.of(), List.of())
                         .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), 8080, 8443),
                 control,
@@ -157,18 +132,6 @@ final class ActiveConfigTest {
 
         config.use(Configuration.EMPTY);
         awaitPorts(1);
-    }
-
-    @Test
-    void aPreviewNamesTheAuthorityThatIsInForceUntilTheRestart() throws Exception {
-        Files.writeString(file, "{\"load-balancer-config\": {\"authority\": {\"host\": \"ca.test\"}}}");
-        assertThat(config.reload(fresh -> {}).needRestart()).containsExactly("load-balancer-config.authority");
-
-        Configuration ordering =
-                with(Configuration.EMPTY, "defaults/acme", "{'email':'me@example.com','agree-to-terms':true}");
-
-        assertThat(config.effects(Configuration.EMPTY, ordering).toString())
-                .contains("certificates are ordered for me@example.com at Let's Encrypt");
     }
 
     @Test
@@ -249,18 +212,28 @@ final class ActiveConfigTest {
     }
 
     @Test
-    void theEffectsOfAChangeAreToldBeforeIt() throws Exception {
-        await().until(() -> control.status().registry().hasEndpoints());
+    void filtersAndConditionsThatNeedHttpAreRefusedForATcpApplication() {
+        config.use(with(
+                Configuration.EMPTY,
+                "static-backends/db",
+                "{'addresses':'10.0.0.7:2','protocol':'tcp','listen-port':8500}"));
+        await().until(() -> control.status().registry().applications().size() == 2);
 
-        assertThat(config.effects(
-                                Configuration.EMPTY,
-                                with(
-                                        Configuration.EMPTY,
-                                        "applications/legacy",
-                                        "{'endpoints':{'10.0.0.7:1':{'state':'disabled'}}}"))
-                        .takesAway())
-                .first()
-                .isEqualTo("legacy has no endpoint left, so its clients get 503");
+        assertThat(List.of(
+                        "{'rate-limit':{'requests':1}}",
+                        "{'filters':[{'respond':403}]}",
+                        "{'filters':[{'when':{'paths':'/a'},'allow':'10.0.0.1'}]}",
+                        "{'filters':[{'when':{'domains':'a.test'},'deny':'10.0.0.1'}]}"))
+                .allSatisfy(document -> assertThat(problemsOfDb(document))
+                        .singleElement()
+                        .asString()
+                        .contains("needs HTTP, but the protocol is tcp"));
+        assertThat(problemsOfDb("{'filters':[{'unless':[{'clients':'private'}],'deny':'0.0.0.0/0'}]}"))
+                .isEmpty();
+    }
+
+    private List<String> problemsOfDb(String document) {
+        return config.newProblems(Configuration.EMPTY, with(Configuration.EMPTY, "applications/db", document));
     }
 
     private void protectInTheFile() throws IOException {

@@ -10,7 +10,6 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
@@ -74,9 +73,8 @@ class RegistryProtectionTest {
     }
 
     private void remove(String member, String name) {
-        cluster.registry.mergeClosedPaths(cluster.registry
-                .removals(cluster.member(member), http(name).closed(0))
-                .orElseThrow());
+        cluster.registry.mergeClosedPaths(
+                cluster.registry.removals(cluster.member(member), name).orElseThrow());
     }
 
     @Test
@@ -542,22 +540,6 @@ class RegistryProtectionTest {
                 .doesNotContain("run0");
     }
 
-    @Test
-    void removingADeletedContainerWithAWholePortDoesNotSpeakOfPaths() {
-        cluster.backend("one", database("db", ALLOW, 2)).registry.spec();
-        announce("one", Claims.UNLIMITED);
-
-        Inquiry removing = new Inquiry(1, Inquiry.Question.REMOVING, http("db").closed(0));
-
-        assertThat(cluster.registry
-                        .placement(cluster.member("lb"), removing, port -> true)
-                        .orElseThrow()
-                        .takesAway())
-                .singleElement()
-                .asString()
-                .contains("an older container");
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"one", "two"})
     void aDeletedContainerWithAWholePortDoesNotKeepOutItsSuccessors(String machine) {
@@ -790,7 +772,7 @@ class RegistryProtectionTest {
     void aRemovalLetsInAReplicaWithItsOwnProtectionOnlyIfNothingServesAndKeepsItsPathRecorded() {
         cluster.backend("web", SITE).backend("one", admin(OTHER_ALLOW, 3000, null));
         cluster.backend("two", ADMIN).registry.spec();
-        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.closed(0)))
+        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.name()))
                 .contains(List.of());
         cluster.die("one");
         passDays();
@@ -1109,7 +1091,7 @@ class RegistryProtectionTest {
     void aRemovalAlsoEndsWhatIsRememberedOfABackendThatIsAwayButNotWhatAnotherOneServes() {
         cluster.backend("web", SITE).backend("one", ADMIN).backend("two", ADMIN);
         cluster.die("one");
-        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.closed(0)))
+        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.name()))
                 .contains(List.of());
 
         cluster.die("two");

@@ -30,7 +30,6 @@ paths:
         only through the Unix socket
       parameters:
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -71,7 +70,6 @@ paths:
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -90,20 +88,17 @@ paths:
       summary: Remove an application from its file, or reopen its closed paths. Returns 409 if the application is defined by a label, a flag or the configuration file
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
-        - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
 components:
   responses:
     LocalChange:
-      description: The change was saved and applied. With dry-run, the effects that it would have
+      description: The change was saved and applied. With dry-run, it was only validated
       content:
         application/json:
           schema:
             type: object
-            required: [effects, takes-away]
             properties:
               message: {type: string}
               urls: {type: array, items: {type: string}, description: Where clients reach an application that was added}
@@ -111,7 +106,3 @@ components:
               notes: {type: array, items: {type: string}}
               replaces: {type: string, description: The former target and routes of the application}
               defined-in: {type: string, description: The file that was written}
-              let-in: {type: boolean, description: "True if the request removed nothing, and instead admitted endpoints that had been excluded because of their filters"}
-              effects: {$ref: "#/components/schemas/Effects"}
-              takes-away: {$ref: "#/components/schemas/TakesAway"}
-              needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}

@@ -5,8 +5,8 @@ info:
   description: >-
     Names are in kebab case, times in RFC 3339, and measured durations in seconds. Fields without a value are omitted.
     Later versions may add fields and values. An error is plain text that says what to do, usually one line. 400 and
-    422 mean an invalid request, 401 a missing or wrong token, 403 an insufficient role, 409 a conflict or a missing
-    confirmation, 412 that somebody else has changed the document, 413 a body of more than 256 KiB, 429 too many wrong
+    422 mean an invalid request, 401 a missing or wrong token, 403 an insufficient role, 409 a conflict,
+    412 that somebody else has changed the document, 413 a body of more than 256 KiB, 429 too many wrong
     tokens, and 503 that you should retry.
 servers:
   - url: /
@@ -107,12 +107,7 @@ components:
     DryRun:
       name: dry-run
       in: query
-      description: Check the change and show its effect, but do not save it
-      schema: {type: boolean}
-    Confirm:
-      name: confirm
-      in: query
-      description: Confirm a change that requires confirmation. Without this parameter, such a change fails with 409
+      description: Validate the change, but do not save it
       schema: {type: boolean}
     DrainedApplication:
       name: app
@@ -149,11 +144,6 @@ components:
               unanswered: {$ref: "#/components/schemas/Names"}
               unreachable: {$ref: "#/components/schemas/Names"}
   schemas:
-    Effects: {type: array, items: {type: string}, description: Human-readable description of the change's effects}
-    TakesAway: {type: array, items: {type: string}, description: "The effects that make something unavailable to clients, or that remove protection"}
-    NeedsConfirmation:
-      type: boolean
-      description: Whether the change takes a live route from another application, or hands a protected route to an application without that protection
     Names:
       type: array
       items: {type: string}

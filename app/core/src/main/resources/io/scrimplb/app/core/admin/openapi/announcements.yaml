@@ -33,8 +33,6 @@ paths:
           in: query
           description: Time until the announcement expires unless it is renewed, from 5s to 1h
           schema: {type: string, default: 60s}
-        - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         description: An application as in backend-config.applications, and its address
@@ -51,7 +49,7 @@ paths:
             example: {application-port: 8081, domains: [blog.example.com]}
       responses:
         "200":
-          description: Clients can reach the application. A dry run returns only `message` and the effects
+          description: Clients can reach the application
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Announcement"}
@@ -87,9 +85,6 @@ components:
         message: {type: string, description: "Where the application is served, or why it is not"}
         served-at: {type: array, items: {type: string}, description: "URLs; * stands for any host name"}
         problems: {type: array, items: {type: string}}
-        effects: {$ref: "#/components/schemas/Effects"}
-        takes-away: {$ref: "#/components/schemas/TakesAway"}
-        needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}
         announced-by: {type: string}
         lease-seconds: {type: integer}
         left-seconds: {type: integer}

@@ -61,11 +61,9 @@ paths:
     put:
       summary: Create or replace a document
       parameters:
-        - {$ref: "#/components/parameters/RemoveFilters"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -82,11 +80,9 @@ paths:
       summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field
       parameters:
         - {name: wait, in: query, schema: {type: boolean}, description: Responds only when this load balancer has applied the change}
-        - {$ref: "#/components/parameters/RemoveFilters"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -105,7 +101,6 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -126,7 +121,6 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -201,7 +195,6 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
-        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -323,27 +316,19 @@ components:
       description: Reason for the change, recorded in the history
       schema: {type: string}
       example: more load than expected
-    RemoveFilters:
-      name: remove-filters
-      in: query
-      description: Filters that the change is allowed to remove, such as allow,headers
-      schema: {type: string}
   responses:
     Change:
-      description: Where the change was saved or, with dry-run, what it would do. Status 202 means that it is provisional
+      description: Where the change was saved or, with dry-run, which keys would change. Status 202 means that it is provisional
       headers:
         ETag: {description: The new revision, schema: {type: string}}
       content:
         application/json:
           schema:
             type: object
-            required: [message, effects, takes-away]
+            required: [message]
             properties:
               message: {type: string, description: "Such as 'saved on 2 of 3: lb-b is away'"}
               provisional: {type: boolean, description: True if a majority of the known load balancers has not yet confirmed the change}
-              effects: {$ref: "#/components/schemas/Effects"}
-              takes-away: {$ref: "#/components/schemas/TakesAway"}
-              needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}
               saved-on: {$ref: "#/components/schemas/Names"}
               missing:
                 type: object

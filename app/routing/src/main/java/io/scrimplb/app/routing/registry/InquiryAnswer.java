@@ -1,11 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.model.application.Effects;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
@@ -23,18 +21,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/**
- * Answers queries from commands such as {@code scrimp add}. An answer can list an application's URLs, its conflicts,
- * and the other applications that a change would affect. Has no side effects. Not thread-safe.
- *
- * <p>Tenants do not get the list of affected applications. The list is expensive to compute and would reveal other
- * people's application names.
- */
-record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
+/** Tells {@code scrimp add} an application's URLs or conflicts. */
+record InquiryAnswer(Plan plan, ApplicationTable applications, OfferIntake intake, Moment now) {
     /** Maximum number of routes listed in an answer. */
     private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
 
-    Placements(Plan plan, Moment now) {
+    InquiryAnswer(Plan plan, Moment now) {
         this(
                 plan,
                 plan.applications(),
@@ -50,7 +42,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
      */
     Placement of(MemberSource member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         long number = inquiry.number();
-        Application wanted = inquiry.application();
+        Application wanted = Objects.requireNonNull(inquiry.application());
         String name = intake.name(wanted, facts);
         Offer offer = intake.examine(member, wanted, facts);
         RouteSet routes = offer.routes();
@@ -84,9 +76,6 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                     .consoleDomain()
                     .filter(routes.hosts()::contains)
                     .ifPresent(host -> obstacles.add(RegistryProblem.ADD_CONSOLE_DOMAIN.about(name, host)));
-            if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
-                return placement(number, tried(member, facts, inquiry, List.of()), false);
-            }
             return new Placement(
                     number,
                     obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
@@ -134,90 +123,6 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                         .noneMatch(endpoint -> decisions.state(name, offer, endpoint) == AdminState.ENABLED);
     }
 
-    /**
-     * Previews the effects of removing a member's application.
-     *
-     * @param removals the resulting changes to the blocked paths, from {@link Registry#removals}
-     */
-    Placement ofRemoval(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
-        if (!inquiry.application().isClosed()) {
-            return placement(inquiry.number(), tried(member, facts, inquiry, removals), false);
-        }
-        List<String> lines = new ArrayList<>();
-        boolean letsIn = false;
-        for (ClosedPath entry : removals) {
-            boolean waits = applications.waitsForRemoval(entry.name());
-            letsIn |= waits;
-            if (waits) {
-                lines.add("the previous access restrictions of " + entry.name()
-                        + " no longer apply, so endpoints with different filters now receive requests");
-            } else if (applications.closed().closesRoutes(entry)) {
-                lines.add("the paths of " + entry.name()
-                        + " are no longer closed, so other applications can now receive requests for those paths");
-            } else {
-                lines.add(
-                        "the previous access restrictions of " + entry.name()
-                                + " no longer apply, so an older container with different filters can serve the application again");
-            }
-            if (applications.closed().hasUnreadableDefinition(entry)) {
-                lines.add("the application's definition still cannot be used, so its paths will be closed again at"
-                        + " the next restart or" + " change; correct or delete the definition");
-            }
-        }
-        Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);
-        return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)), letsIn);
-    }
-
-    private Effects tried(MemberSource member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
-        Effects effects = Effects.NONE;
-        if (facts.claims().isOperator()) {
-            String name = inquiry.application().name();
-            Announcement last = Objects.requireNonNullElse(member.announcement(), Announcement.NONE);
-            List<Application> offered = new ArrayList<>(last.applications());
-            // Simulate the change, starting by removing the application's old entries. If the change concerns only a
-            // broken definition (isClosed), any working definition with the same name stays.
-            offered.removeIf(one -> one.name().equals(name)
-                    && (one.isClosed() || !inquiry.application().isClosed()));
-            if (inquiry.question() == Inquiry.Question.ADDING) {
-                offered.add(inquiry.application());
-            }
-            var next =
-                    new Announcement(last.revision() + 1, last.advertiseAddress(), offered, false, last.tunnel(), true);
-            effects = preview(name, plan.sources().withAnnouncement(member, next, facts), removals);
-        }
-        return effects;
-    }
-
-    private static Placement placement(long number, Effects effects, boolean letsIn) {
-        Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
-        return new Placement(number, state, List.of(), effects.others(), effects.takesAway(), letsIn, false);
-    }
-
-    /**
-     * An endpoint registered through the admin API may take requests away from another application. Returns whether to
-     * check for this with a dry run. Dry runs are expensive, so they are limited to the operator's endpoints with
-     * possibly overlapping routes.
-     */
-    static boolean needsPreview(LeasedEndpoint lease, OfferIntake intake, ApplicationTable applications) {
-        String name = intake.name(lease.application(), lease.facts());
-        RouteSet routes = intake.examine(new Source.Lease(lease), lease.application(), lease.facts())
-                .routes();
-        PortUsage port = applications.claims().ports().get(routes.listenPort());
-        boolean near = routes.kind() != Route.Kind.HTTP
-                || (port != null && port.hasRawClaims())
-                || routes.hosts().stream().anyMatch(host -> host.startsWith("*"))
-                || routes.hosts().stream()
-                        .flatMap(host -> RouteAssignment.covering(host).stream())
-                        .flatMap(host -> applications.claims().at(host).stream())
-                        .anyMatch(claim -> !claim.claimant().application().equals(name));
-        return near && lease.facts().claims().isOperator();
-    }
-
-    Effects ofLease(LeasedEndpoint lease) {
-        String name = intake.name(lease.application(), lease.facts());
-        return preview(name, plan.sources().with(new Source.Lease(lease)), List.of());
-    }
-
     /** Lists the combinations of host and path in a route set, stopping after {@link #MAX_ROUTES}. */
     private static List<Route> first(RouteSet routes) {
         return routes.hosts().stream()
@@ -247,7 +152,7 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
                                 && CertificateNames.isLocal(route.host()));
         routes.forEach(route -> urls.add(route.url(decrypts(route))));
         List<String> listed = urls.subList(0, Math.min(urls.size(), MAX_ROUTES));
-        return new Placement(number, Placement.State.SERVED, listed, notes, List.of(), false, localHttps);
+        return new Placement(number, Placement.State.SERVED, listed, notes, localHttps);
     }
 
     private boolean decrypts(Route route) {
@@ -291,18 +196,6 @@ record Placements(Plan plan, ApplicationTable applications, OfferIntake intake, 
             }
         }
         return Optional.empty();
-    }
-
-    /**
-     * Simulates a change and returns its effects.
-     *
-     * <p>A load balancer that has just started waits briefly before it assigns routes to tenants. The simulation skips
-     * this wait, since it would otherwise miss the effects on tenants.
-     */
-    private Effects preview(String name, Sources changed, List<ClosedPath> removals) {
-        PlanPolicy policy = plan.policy().withLimitedWait(false);
-        Plan before = Planner.plan(plan.sources(), policy, plan, now);
-        return Planner.plan(changed, removals, policy, before, now).effectsSince(before, Set.of(name));
     }
 
     /**
