@@ -31,7 +31,7 @@ public final class Compressors {
     public Compressors(MemoryBudget memory) {
         this(
                 new CompressionBudget(() -> memory.share(Area.HEAP) / MEMORY_PART, System.nanoTime()),
-                () -> memory.utilization() > MAX_UTILIZATION);
+                () -> memory.processUtilization() > MAX_UTILIZATION);
     }
 
     Compressors(CompressionBudget budget, BooleanSupplier shortOfMemory) {

@@ -9,7 +9,6 @@ import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.Sweepable;
 import org.jspecify.annotations.Nullable;
 
@@ -56,14 +55,6 @@ public interface ClientStream {
      */
     default void bind(BoundConnections.Connection connection) {
         connection.close();
-    }
-
-    /**
-     * Returns the pacer that may delay the start of this client's next request, or null if its requests always start
-     * immediately.
-     */
-    default @Nullable RequestPacer pacer() {
-        return null;
     }
 
     /** Asks an HTTP/2 or HTTP/3 client to use a new connection for further requests. */

@@ -62,18 +62,8 @@ public interface EndpointStream {
     /** Returns the memory used by buffered data in both directions. */
     long heldBytes();
 
-    /** Returns whether a responder in this process is still expected to read more of the request body. */
-    default boolean receivesUploadLocally() {
-        return false;
-    }
-
-    /** Returns the endpoint connection if this stream has exclusive use of it, otherwise null. */
-    default @Nullable Channel ownChannel() {
-        return null;
-    }
-
-    /** Returns the number of response body bytes still expected on the {@link #ownChannel}, or 0 if unknown. */
-    default long remainingBytes() {
+    /** Estimates the socket buffers that this stream fills while it is stalled, or 0 if it has no socket of its own. */
+    default long stalledBytes() {
         return 0;
     }
 

@@ -31,8 +31,6 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.NetworkSet;
-import io.scrimplb.proxy.transport.PausedTransfer;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.PendingConnection;
@@ -44,7 +42,6 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -69,8 +66,6 @@ public final class Exchange {
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
     private final ExchangeProgress progress;
-    private final RequestPacer.Ticket ticket = new RequestPacer.Ticket(() -> client().isWritable(), this::resumeHeld);
-    private final PausedTransfer paused;
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
 
@@ -81,8 +76,8 @@ public final class Exchange {
     private boolean trusted;
 
     /**
-     * The suspended request, or null if it is not suspended. A request can be suspended by a filter, by the {@link
-     * RequestPacer}, or until outdated routes have been refreshed.
+     * The suspended request, or null if it is not suspended. A request can be suspended by a filter,
+     * or until outdated routes have been refreshed.
      */
     private @Nullable HeldRequest held;
 
@@ -118,7 +113,6 @@ public final class Exchange {
     private Exchange(Pool pool) {
         this.pool = pool;
         this.resources = pool.resources;
-        this.paused = new PausedTransfer(resources.loop());
         this.accounting = new ExchangeRecord(resources);
         this.search = new EndpointSearch(resources, request, accounting);
         this.progress = new ExchangeProgress(search.attempt());
@@ -139,15 +133,11 @@ public final class Exchange {
         facts.take(head, resources.requestIds());
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
-        boolean mayStart = ticket.begin(from.pacer());
         if (isFromLoadBalancer()) {
             respondUnchanged(head, in);
             return;
         }
-        dispatch(filtersFor(head).begin(mayStart), head, in);
-        if (!mayStart) {
-            ticket.enqueue();
-        }
+        dispatch(filtersFor(head).begin(), head, in);
     }
 
     /**
@@ -181,12 +171,6 @@ public final class Exchange {
     private void useLatestSnapshot() {
         snapshot = resources.context().snapshot();
         trusted = client().peer().trusted(snapshot().trusted(client().listener()));
-    }
-
-    private void resumeHeld() {
-        if (held != null) {
-            held.resume(passing -> null);
-        }
     }
 
     /** Resumes a suspended request. */
@@ -602,11 +586,7 @@ public final class Exchange {
             return null;
         }
         PauseAllowance allowance = new PauseAllowance(
-                resources,
-                client().listener(),
-                connection,
-                accounting.clientAddress(),
-                deadlines().tunnelIdle());
+                resources, client().listener(), connection, deadlines().tunnelIdle());
         client().allowPause(allowance);
         return allowance;
     }
@@ -618,7 +598,6 @@ public final class Exchange {
      * @param last whether this part completes the response, including any trailers
      */
     public void responseBody(ByteBuf part, boolean last) {
-        ticket.received(part.readableBytes());
         ResponsePipeline stages = facts.stages;
         if (stages != null && stages.transforms()) {
             transform(stages, part, Step.CONTINUE);
@@ -669,11 +648,6 @@ public final class Exchange {
         EndpointStream from = endpoint;
         if (from != null && !client().isWritable()) {
             from.setReading(false);
-            Channel own = from.ownChannel();
-            if (own != null) {
-                ticket.responseWaits();
-                paused.begin(client().holder(), own, from.remainingBytes());
-            }
         }
     }
 
@@ -696,7 +670,7 @@ public final class Exchange {
      * @param trailers trailer lines that were not sent with the body, each ending in CRLF; may be empty
      */
     public void responseEnd(EndpointStream connection, boolean reusable, byte[] trailers) {
-        forgetEndpoint();
+        endpoint = null;
         search.attempt().end(Outcome.ANSWERED);
         search.giveBack(connection, reusable && request.done() && !answeredEarly, facts.connectionLogin, client());
         byte[] passed = isPreflight() ? new byte[0] : trailers;
@@ -730,8 +704,7 @@ public final class Exchange {
         responded(head.status);
         search.attempt().openEnded(true);
         request.drop();
-        forgetEndpoint();
-        ticket.end(false);
+        endpoint = null;
         ClientStream from = client();
         UpgradedExchange upgrade = new UpgradedExchange(from, search.attempt(), accounting);
         from.upgraded(head, upgrade, connection, afterHead, deadlines().tunnelIdle());
@@ -751,7 +724,7 @@ public final class Exchange {
      */
     public void badResponse(@Nullable String fault, String excerpt) {
         search.logBadResponse(String.valueOf(fault), excerpt);
-        forgetEndpoint();
+        endpoint = null;
         fail(LocalReply.BAD_RESPONSE);
     }
 
@@ -759,7 +732,7 @@ public final class Exchange {
      * Handles an endpoint connection that closed before the response was complete. Retries the request if that is safe.
      */
     public void endpointLost(EndpointStream connection) {
-        forgetEndpoint();
+        endpoint = null;
         if (progress.responseStarted() || (progress.hasInterims() && facts.modern)) {
             fail(LocalReply.UPSTREAM_RESET);
         } else if (connection.answering()) {
@@ -783,7 +756,7 @@ public final class Exchange {
             endpointLost(stream);
             return;
         }
-        forgetEndpoint();
+        endpoint = null;
         if (code == Http2Error.CANCEL) {
             // A CANCEL from the endpoint need not mean that it is faulty: a gRPC server sends one when the deadline
             // chosen by the client expires. Do not count it as a failure.
@@ -809,8 +782,6 @@ public final class Exchange {
         progress.advanced(now());
         EndpointStream from = endpoint;
         if (from != null) {
-            ticket.responseMoves();
-            paused.end();
             from.setReading(true);
         }
     }
@@ -833,11 +804,8 @@ public final class Exchange {
             }
             return;
         }
-        if (held != null
-                && held.awaitsRoutes()
-                && !ticket.isQueued()
-                && !resources.context().routesExpired(nowNanos)) {
-            resumeHeld();
+        if (held != null && held.awaitsRoutes() && !resources.context().routesExpired(nowNanos)) {
+            held.resume(passing -> null);
         }
         if (awaitsBody && nowNanos - awaitsBodySinceNanos > BODY_START_NANOS) {
             awaitsBody = false;
@@ -918,17 +886,9 @@ public final class Exchange {
         return accounting.forwardedClient();
     }
 
-    /** See {@link EndpointStream#receivesUploadLocally}. */
-    public boolean receivesUploadLocally() {
-        return endpoint != null && endpoint.receivesUploadLocally();
-    }
-
-    /** Calls {@code action} with the endpoint connection if this exchange has exclusive use of it. */
-    public void forEachEndpoint(Consumer<Channel> action) {
-        Channel own = endpoint == null ? null : endpoint.ownChannel();
-        if (own != null) {
-            action.accept(own);
-        }
+    /** See {@link EndpointStream#stalledBytes}. */
+    public long stalledBytes() {
+        return endpoint == null ? 0 : endpoint.stalledBytes();
     }
 
     /** Returns the heap used by this exchange, including its endpoint connection. */
@@ -967,7 +927,6 @@ public final class Exchange {
 
     /** Aborts the exchange because the client's connection or stream has closed. */
     public void clientGone() {
-        paused.abandon();
         dropEndpoint();
         end(ErrorCause.CLIENT_ABORTED);
     }
@@ -1041,8 +1000,6 @@ public final class Exchange {
     /** Records the exchange in the counters and the access log, and releases this object for reuse. */
     private void end(@Nullable ErrorCause cause) {
         awaitsBody = false;
-        ticket.end(cause == null);
-        paused.end();
         request.drop();
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));
@@ -1056,12 +1013,6 @@ public final class Exchange {
         charge();
         from.forgetExchange();
         pool.giveBack(this);
-    }
-
-    /** Drops the reference to the endpoint stream after it has ended or been handed off. */
-    private void forgetEndpoint() {
-        endpoint = null;
-        paused.end();
     }
 
     /** Aborts the request at its endpoint, or cancels the wait for a filter or an endpoint. */

@@ -108,11 +108,10 @@ final class FilterRunner extends ParsedRequest {
     /**
      * Runs a new request through the filters and finds its route.
      *
-     * @param mayStart false to suspend the request instead, without running any filter yet
      * @return true if the request may be forwarded; false if it has been suspended or a reply has been generated for it
      */
-    boolean begin(boolean mayStart) {
-        if (!mayStart || resources.context().routesExpired(loop.now())) {
+    boolean begin() {
+        if (resources.context().routesExpired(loop.now())) {
             var unused = suspend(() -> {});
             return false;
         }
@@ -144,10 +143,6 @@ final class FilterRunner extends ParsedRequest {
         if (reply != null) {
             return false;
         }
-        if (loop.memory().budget().isRefused(stream().holder().clientChannel())) {
-            reply = LocalReply.MEMORY_LIMIT;
-            return false;
-        }
         if (CdnLoop.detected(head(), fromParent())) {
             reply = LocalReply.LOOP_DETECTED;
             return false;
@@ -169,7 +164,7 @@ final class FilterRunner extends ParsedRequest {
      */
     boolean resume(HeldRequest waited, RequestFilter rest) {
         if (waited.awaitsRoutes()) {
-            return begin(true);
+            return begin();
         }
         route = waited.route();
         FilterChain chain = waited.chain();

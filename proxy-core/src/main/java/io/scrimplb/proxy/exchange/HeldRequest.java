@@ -7,7 +7,6 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.RequestPacer;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +72,7 @@ final class HeldRequest implements SuspendedRequest {
 
     /**
      * Returns true if the request was suspended before any filter ran. This happens when the routing table is out of
-     * date, or when the {@link RequestPacer} is throttling the client.
+     * date.
      */
     boolean awaitsRoutes() {
         return chain == null;

@@ -2,11 +2,9 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
-import java.net.InetAddress;
 
 /**
  * Lets a client pause a download for longer than the idle timeout, as video players do. The allowance applies until the
@@ -28,28 +26,12 @@ public final class PauseAllowance {
     private final ExchangeResources resources;
     private final ListenerHandle listener;
     private final Channel connection;
-    private final InetAddress client;
     private final long limitNanos;
 
-    /**
-     * The last round of timeout checks that counted this download toward the limit on paused downloads. Prevents
-     * counting the download twice in one round.
-     */
-    private long decidedSweep = -1;
-
-    private boolean admitted;
-
-    /** @param client the address of the original client, even behind a trusted proxy or a parent load balancer */
-    PauseAllowance(
-            ExchangeResources resources,
-            ListenerHandle listener,
-            Channel connection,
-            InetAddress client,
-            long limitNanos) {
+    PauseAllowance(ExchangeResources resources, ListenerHandle listener, Channel connection, long limitNanos) {
         this.resources = resources;
         this.listener = listener;
         this.connection = connection;
-        this.client = client;
         this.limitNanos = limitNanos;
     }
 
@@ -70,16 +52,12 @@ public final class PauseAllowance {
             return false;
         }
         Loop loop = resources.loop();
-        if (decidedSweep != loop.memory().sweeps()) {
-            decidedSweep = loop.memory().sweeps();
-            boolean gone = HostSilence.isPausedClientGone(connection);
-            if (gone) {
-                // The client is gone, so reset the whole connection. Merely ending an HTTP/2 stream leaves the kernel
-                // retransmitting for minutes.
-                loop.executor().execute(() -> LingeringClose.reset(connection));
-            }
-            admitted = !gone && loop.memory().admitLongPause(ClientAddresses.clientKey(client), loop.now());
+        if (HostSilence.isPausedClientGone(connection)) {
+            // The client is gone, so reset the whole connection. Merely ending an HTTP/2 stream leaves the kernel
+            // retransmitting for minutes.
+            loop.executor().execute(() -> LingeringClose.reset(connection));
+            return false;
         }
-        return admitted;
+        return !loop.memory().budget().lacksConnections(loop.now());
     }
 }

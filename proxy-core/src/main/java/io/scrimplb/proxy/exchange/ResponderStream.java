@@ -253,11 +253,6 @@ public final class ResponderStream implements EndpointStream {
     }
 
     @Override
-    public boolean receivesUploadLocally() {
-        return !requestEnded && !headSent;
-    }
-
-    @Override
     public long codecBytes() {
         return infoBytes + responderBytes;
     }

@@ -27,7 +27,6 @@ import io.scrimplb.proxy.transport.SweepableHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -511,15 +510,8 @@ public final class H1ClientConnection extends SweepableHandler {
     }
 
     @Override
-    public boolean receivesUploadLocally() {
-        return exchange != null && exchange.receivesUploadLocally();
-    }
-
-    @Override
-    public void forEachEndpoint(Consumer<Channel> action) {
-        if (exchange != null) {
-            exchange.forEachEndpoint(action);
-        }
+    public long stalledBytes() {
+        return Footprint.ofStalled(clientChannel()) + (exchange == null ? 0 : exchange.stalledBytes());
     }
 
     @Override

@@ -16,13 +16,10 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.KernelSocket;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.Sweepable;
-import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +35,6 @@ final class H1ClientStream implements ClientStream {
     private final ResponseFraming framing = new ResponseFraming();
     private @Nullable ClientPeer peer;
     private @Nullable BoundConnections bound;
-
-    /**
-     * Identifies the client, so that we can limit how many large downloads it runs at once. Null until first needed.
-     * Empty if several clients may share this connection.
-     */
-    private @Nullable OptionalLong pacedClient;
 
     private long received;
     private long bytesInBeforeHead;
@@ -182,16 +173,6 @@ final class H1ClientStream implements ClientStream {
             peer = known;
         }
         return known;
-    }
-
-    @Override
-    public @Nullable RequestPacer pacer() {
-        if (pacedClient == null) {
-            pacedClient = ClientAddresses.mayBeShared(channel())
-                    ? OptionalLong.empty()
-                    : OptionalLong.of(ClientAddresses.clientKey(channel()));
-        }
-        return pacedClient.isEmpty() ? null : h1.loop.memory().shares().pacer(pacedClient.getAsLong());
     }
 
     @Override

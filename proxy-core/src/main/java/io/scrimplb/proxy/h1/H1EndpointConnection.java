@@ -25,7 +25,6 @@ import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.scrimplb.proxy.transport.SplicedBody;
 import io.scrimplb.proxy.transport.UnreadInput;
 import io.scrimplb.proxy.transport.WindowLender;
@@ -72,7 +71,6 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     /** Whether reading or writing failed. */
     private boolean lost;
 
-    private @Nullable ReceiveWindow window;
     private boolean closing;
     private long idleSinceNanos;
 
@@ -153,23 +151,10 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public boolean isWide() {
-        return window != null && window.isWide();
-    }
-
-    @Override
-    public boolean narrow() {
-        return window != null && channel != null && window.narrow(channel);
-    }
-
-    @Override
-    public @Nullable Channel ownChannel() {
-        return channel;
-    }
-
-    @Override
-    public long remainingBytes() {
-        return body.remaining();
+    public long stalledBytes() {
+        long bytes = channel == null ? 0 : Footprint.ofStalled(channel);
+        boolean knowsRest = state == State.BODY && body.remaining() > 0 && isSent();
+        return knowsRest ? Math.min(bytes, body.remaining()) : bytes;
     }
 
     @Override
@@ -220,9 +205,6 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void release(boolean reusable) {
         setReading(true);
-        if (window != null) {
-            window.restart();
-        }
         finished = reusable;
         if (!reusable) {
             close();
@@ -242,9 +224,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void send(OutgoingRequest request) {
-        if (window != null && channel != null && exchange != null) {
-            window.serve(channel, exchange.clientKey());
-        } else if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
+        if (channel instanceof WindowLender.Borrower borrower && exchange != null) {
             borrower.borrowFor(exchange.clientKey());
         }
         EndpointSearch search = Objects.requireNonNull(exchange).search();
@@ -300,9 +280,6 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (open != null) {
             open.config().setAutoRead(on);
         }
-        if (!on && window != null && body.remaining() > 0) {
-            window.expect(body.remaining());
-        }
     }
 
     @Override
@@ -327,7 +304,6 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         channel = ctx.channel();
-        window = ReceiveWindow.of(ctx.channel());
         output.begin(ctx.channel());
         h1.loop.share(ctx.channel());
     }

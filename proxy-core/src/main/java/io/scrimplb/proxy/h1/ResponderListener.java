@@ -77,7 +77,6 @@ public final class ResponderListener {
         return new ChannelInitializer<Channel>() {
             @Override
             protected void initChannel(Channel channel) {
-                ClientAddresses.markShared(channel);
                 // A connection's memory is normally charged to the client's address. Here every client is a load
                 // balancer, so charge the memory to the site being served instead.
                 ClientAddresses.setMemoryOwner(channel, responder);

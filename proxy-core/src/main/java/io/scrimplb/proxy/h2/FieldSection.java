@@ -3,7 +3,9 @@ package io.scrimplb.proxy.h2;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.util.AsciiString;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -221,9 +223,16 @@ public final class FieldSection extends OpaqueHeaders {
          */
         private static final long BLOCK_FACTOR = 2;
 
+        /** The heap used by an entry of the HPACK table, apart from its name and value. */
+        private static final int ENTRY_BYTES = 144;
+
+        /** The heap used by a table of 4 KiB that is full of empty entries (RFC 7541, 4.1). */
+        private static final int FULL_TABLE_BYTES = 128 * ENTRY_BYTES;
+
         private final FieldSection section;
         private final Supplier<LimitSpec> limits;
         private final boolean ofResponses;
+        private int tableBytes;
 
         /** @param ofResponses true when decoding an endpoint's responses, which may have more fields than requests */
         Decoder(FieldSection section, Supplier<LimitSpec> limits, boolean ofResponses) {
@@ -243,6 +252,21 @@ public final class FieldSection extends OpaqueHeaders {
         @Override
         public long maxHeaderListSizeGoAway() {
             return limits.get().headerBytes() * BLOCK_FACTOR;
+        }
+
+        /** Returns an upper bound for the heap used by the HPACK table: the peer may have stored every field in it. */
+        int tableBytes() {
+            return tableBytes;
+        }
+
+        @Override
+        public Http2Headers decodeHeaders(int streamId, ByteBuf block) throws Http2Exception {
+            try {
+                return super.decodeHeaders(streamId, block);
+            } finally {
+                int added = section.overflown ? FULL_TABLE_BYTES : section.count * ENTRY_BYTES + section.length;
+                tableBytes = Math.min(FULL_TABLE_BYTES, tableBytes + added);
+            }
         }
 
         @Override

@@ -15,14 +15,12 @@ import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.proxy.workaround.GitPushDetector;
 import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -51,7 +49,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
      */
     private @Nullable PauseAllowance pause;
 
-    private @Nullable RequestPacer pacer;
     private boolean settingsReceived;
 
     /**
@@ -135,7 +132,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private void begin() throws Http2Exception {
         deadlines.begin(h2().loop().tick());
         client = ClientAddresses.clientKey(context().channel());
-        pacer = RequestPacer.of(h2().loop(), context().channel());
         start(true).open(H2Limits.settings(snapshot().limits()), H2Limits.CONNECTION_WINDOW_BYTES);
     }
 
@@ -398,11 +394,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     @Override
-    public @Nullable RequestPacer pacer() {
-        return pacer;
-    }
-
-    @Override
     public ClientPeer peer() {
         ClientPeer known = peer;
         if (known == null) {
@@ -463,8 +454,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     @Override
-    public void forEachEndpoint(Consumer<Channel> action) {
-        streams().each(stream -> stream.forEachEndpoint(action));
+    public long stalledBytes() {
+        return Footprint.ofStalledOutput(context().channel()) + streams().sum(H2ClientStream::stalledBytes);
     }
 
     @Override
@@ -572,9 +563,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         // Reconsider whether to read, because other connections may have freed memory.
         updateReading(context().channel());
         Snapshot.Deadlines allowed = snapshot().deadlines();
-        if (pacer != null) {
-            pacer.sweep(nowNanos);
-        }
         streams().each(stream -> stream.sweep(nowNanos));
         if (!isOpen()) {
             return;

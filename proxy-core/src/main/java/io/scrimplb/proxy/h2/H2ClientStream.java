@@ -3,7 +3,6 @@ package io.scrimplb.proxy.h2;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
@@ -17,7 +16,6 @@ import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
 import java.net.InetAddress;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -386,11 +384,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     @Override
-    public void forEachEndpoint(Consumer<Channel> action) {
-        super.forEachEndpoint(action);
-        if (upgrade != null) {
-            action.accept(upgrade.endpoint());
-        }
+    public long stalledBytes() {
+        return atEndpoint(Exchange::stalledBytes, UpgradedStream::stalledBytes);
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionEncoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
-import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
 import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -46,10 +45,10 @@ final class H2Codec implements FrameInput.Frames {
         void localEnded(Http2Stream stream);
 
         /**
-         * Called before {@code bytes} bytes of compressed headers are decoded. The implementation may close the codec,
+         * Called before compressed headers are decoded. The implementation may close the codec,
          * for example if memory is exhausted.
          */
-        void beforeFields(int bytes);
+        void beforeFields();
     }
 
     /**
@@ -78,7 +77,7 @@ final class H2Codec implements FrameInput.Frames {
     private final StreamLifecycle streams;
     private final LongSupplier clock;
     private final ChannelHandlerContext ctx;
-    private final DefaultHttp2HeadersDecoder fields;
+    private final FieldSection.Decoder fields;
     private final Owner owner;
     private boolean inBlock;
 
@@ -96,7 +95,7 @@ final class H2Codec implements FrameInput.Frames {
     H2Codec(
             ChannelHandlerContext ctx,
             boolean server,
-            DefaultHttp2HeadersDecoder fields,
+            FieldSection.Decoder fields,
             Http2FrameListener listener,
             FrameOutput output,
             LongSupplier clock,
@@ -176,7 +175,7 @@ final class H2Codec implements FrameInput.Frames {
 
     /** Returns the heap used by the codec, excluding its streams. */
     long heapBytes() {
-        return Footprint.HTTP2 + HpackTableSize.of(fields);
+        return Footprint.HTTP2 + fields.tableBytes();
     }
 
     /** Number of frames received. A field block that spans several frames counts as one. */
@@ -209,7 +208,7 @@ final class H2Codec implements FrameInput.Frames {
                 frames++;
             }
             if (block) {
-                owner.beforeFields(size);
+                owner.beforeFields();
             }
         }
     }
@@ -255,7 +254,8 @@ final class H2Codec implements FrameInput.Frames {
      * check also counts other streams' queued data, which lets one stalled stream block the rest.
      */
     boolean canSend(Http2Stream stream, int queuedBytes) {
-        return ctx.channel().isWritable()
+        // A stream with nothing queued need not wait until the socket has taken the data of all the others.
+        return (queuedBytes == 0 || ctx.channel().isWritable())
                 && sending.windowSize(stream) > queuedBytes
                 && sending.windowSize(connection.connectionStream()) > queuedBytes;
     }

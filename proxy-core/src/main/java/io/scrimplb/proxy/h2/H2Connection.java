@@ -10,7 +10,6 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -31,13 +30,9 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     private @Nullable H2Streams<S> streams;
     private boolean dirty;
 
-    /**
-     * An upper estimate of how much the header compression (HPACK) table has grown since memory use was last measured.
-     * These bytes have been counted against the memory budget.
-     */
-    private int chargedTableBytes;
+    /** The heap of the codec, as last reported to the memory budget. */
+    private long chargedBytes = Footprint.HTTP2;
 
-    private int chargedAudit;
     private long startedNanos;
     private long roundTripNanos;
 
@@ -96,16 +91,15 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
      * read can hold hundreds of highly compressed blocks.
      */
     @Override
-    public void beforeFields(int bytes) {
-        MemoryLedger memory = h2.loop().memory();
-        if (chargedAudit != memory.audits()) {
-            chargedAudit = memory.audits();
-            chargedTableBytes = 0;
-        }
-        int growth = Math.min(HpackTableSize.maxGrowth(bytes), HpackTableSize.MAX_BYTES - chargedTableBytes);
-        chargedTableBytes += growth;
-        memory.charge(growth);
-        memory.enforce();
+    public void beforeFields() {
+        chargeCodec();
+        h2.loop().memory().enforce();
+    }
+
+    private void chargeCodec() {
+        long bytes = codec().heapBytes();
+        h2.loop().memory().charge(bytes - chargedBytes);
+        chargedBytes = bytes;
     }
 
     @Override
@@ -197,6 +191,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
             all.flushOthers();
         }
         if (isOpen()) {
+            chargeCodec();
             // The peer may have enlarged its flow-control windows, so try to send queued data.
             dirty();
         }

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.h2;
 
 import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.exchange.ClientStream;
@@ -18,11 +17,9 @@ import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.MinimumRate;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.StallTimer;
 import io.scrimplb.proxy.transport.Sweepable;
 import java.net.InetAddress;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -37,9 +34,6 @@ public abstract class MultiplexedStream implements ClientStream {
         ListenerHandle listener();
 
         ClientPeer peer();
-
-        @Nullable
-        RequestPacer pacer();
 
         /** Called when a stream is about to send the head of an application's response. */
         void answered();
@@ -223,10 +217,9 @@ public abstract class MultiplexedStream implements ClientStream {
         }
     }
 
-    public void forEachEndpoint(Consumer<Channel> action) {
-        if (exchange != null) {
-            exchange.forEachEndpoint(action);
-        }
+    /** See {@link Exchange#stalledBytes}. */
+    public long stalledBytes() {
+        return exchange == null ? 0 : exchange.stalledBytes();
     }
 
     // ---- The connection
@@ -239,11 +232,6 @@ public abstract class MultiplexedStream implements ClientStream {
     @Override
     public ListenerHandle listener() {
         return connection.listener();
-    }
-
-    @Override
-    public @Nullable RequestPacer pacer() {
-        return connection.pacer();
     }
 
     @Override

@@ -14,7 +14,6 @@ import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.PausedTransfer;
 import io.scrimplb.proxy.transport.SendBuffer;
 import java.net.InetAddress;
 import java.util.function.Predicate;
@@ -29,7 +28,6 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     private final Channel endpoint;
     private final Loop loop;
     private final SendBuffer sending;
-    private final PausedTransfer paused;
     private final long idleNanos;
     private boolean ended;
     private boolean clientEnded;
@@ -42,7 +40,6 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         this.endpoint = endpoint;
         this.loop = loop;
         this.sending = loop.sendingTo(endpoint);
-        this.paused = new PausedTransfer(loop);
         this.idleNanos = idleNanos;
         this.activeNanos = loop.now();
     }
@@ -114,16 +111,10 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
             return;
         }
         endpoint.config().setAutoRead(on);
-        if (on) {
-            paused.end();
-        } else {
-            paused.begin(client.holder(), endpoint, 0);
-        }
     }
 
     /** Closes or resets the endpoint connection after the client's stream has closed. */
     void clientGone(boolean reset) {
-        paused.abandon();
         if (end(reset ? ByteRelay.Ending.CLIENT_RESET : ByteRelay.Ending.CLOSED)) {
             if (reset) {
                 LingeringClose.reset(endpoint);
@@ -133,8 +124,8 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         }
     }
 
-    Channel endpoint() {
-        return endpoint;
+    long stalledBytes() {
+        return Footprint.ofStalled(endpoint);
     }
 
     /** Returns the number of bytes waiting to be sent to the endpoint. */
@@ -234,7 +225,6 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
             return false;
         }
         ended = true;
-        paused.end();
         client.upgradeEnded();
         account.ended(how);
         return true;

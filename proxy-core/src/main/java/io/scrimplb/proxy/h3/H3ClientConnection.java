@@ -35,7 +35,6 @@ import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
@@ -48,7 +47,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -138,7 +136,6 @@ final class H3ClientConnection extends SweepableHandler
     private final GoAwayTiming timing = new GoAwayTiming();
     private final List<H3ClientStream> streams = new ArrayList<>();
 
-    private @Nullable RequestPacer pacer;
     private boolean established;
     private boolean closed;
     private int unidirectional;
@@ -211,7 +208,6 @@ final class H3ClientConnection extends SweepableHandler
             closeSoon(Http3ErrorCode.H3_REQUEST_REJECTED);
             return;
         }
-        pacer = RequestPacer.of(loop, channel);
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
@@ -296,11 +292,6 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     @Override
-    public @Nullable RequestPacer pacer() {
-        return pacer;
-    }
-
-    @Override
     public ClientPeer peer() {
         return peer;
     }
@@ -381,9 +372,6 @@ final class H3ClientConnection extends SweepableHandler
                 abort();
             }
             return;
-        }
-        if (pacer != null) {
-            pacer.sweep(nowNanos);
         }
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
@@ -509,8 +497,8 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     @Override
-    public void forEachEndpoint(Consumer<Channel> action) {
-        streams.forEach(stream -> stream.forEachEndpoint(action));
+    public long stalledBytes() {
+        return streams.stream().mapToLong(H3ClientStream::stalledBytes).sum();
     }
 
     @Override

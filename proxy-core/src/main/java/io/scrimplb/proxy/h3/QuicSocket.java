@@ -313,7 +313,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     static boolean hasRoom(Loop loop) {
-        return loop.memory().budget().utilization() < MAX_UTILIZATION;
+        return loop.memory().budget().processUtilization() < MAX_UTILIZATION;
     }
 
     /**

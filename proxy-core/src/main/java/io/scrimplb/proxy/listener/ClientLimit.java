@@ -11,11 +11,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** Limits the number of client connections across all listeners, both in total and per client. Thread-safe. */
 public final class ClientLimit {
-    /**
-     * Connections count as scarce above 75% of the limit. Clients may then no longer pause downloads beyond the idle
-     * timeout.
-     */
-    private static final double SHORTAGE_FROM = 0.75;
 
     /** A busy connection needs a descriptor for the client, and another for the endpoint or file. */
     private static final int FILES_PER_CONNECTION = 2;
@@ -32,7 +27,7 @@ public final class ClientLimit {
      */
     boolean enter(Channel channel, int limit, Loop loop, ListenerHandle listener) {
         int count = open.incrementAndGet();
-        if (count > SHORTAGE_FROM * Math.min(limit, FileLimit.OPEN_FILES / FILES_PER_CONNECTION)) {
+        if (count >= Math.min(limit, FileLimit.OPEN_FILES / FILES_PER_CONNECTION)) {
             loop.memory().budget().reportConnectionShortage(loop.now());
         }
         if (count > limit) {

@@ -10,7 +10,6 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tcp.TcpSession;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
@@ -67,9 +66,6 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
                 channel.close();
                 return;
             }
-        }
-        if (trusted || listener.forParents()) {
-            ClientAddresses.markShared(channel);
         }
         ChannelPipeline pipeline = channel.pipeline();
         ProxyHeaderReader.Wait wait = trusted ? waitForHeader(snapshot) : null;

@@ -6,7 +6,6 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.DatagramService;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
@@ -38,7 +37,6 @@ record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle l
     public boolean admit(Channel connection, InetAddress client, Loop loop) {
         Snapshot snapshot = context.snapshot();
         if (snapshot.trusted(listener).contains(client)) {
-            ClientAddresses.markShared(connection);
             return true;
         }
         return clients.admit(connection, client, snapshot.limits().connectionsPerClient())

@@ -24,17 +24,15 @@ import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.KernelSocket;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
-import io.scrimplb.proxy.transport.ReceiveWindow;
-import io.scrimplb.proxy.transport.RequestPacer;
 import io.scrimplb.proxy.transport.SweepableHandler;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,12 +44,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class TcpSession extends SweepableHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
-
-    /**
-     * A session that downloads at most 64 KiB counts as short. Short sessions need little buffer memory, so the proxy
-     * lets their clients open new sessions faster.
-     */
-    private static final int SHORT_SESSION_BYTES = 64 * 1024;
 
     private final EventLoops loops;
     private final Loop loop;
@@ -77,12 +69,6 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     /** The most recent connection attempt, or the connection in use. */
     private @Nullable ChannelFuture connecting;
 
-    /**
-     * This session's handle in the request pacer, which delays clients that open many sessions at once. Null until the
-     * session has begun.
-     */
-    private RequestPacer.@Nullable Ticket ticket;
-
     private boolean ended;
 
     /** The task that retries routing. Null unless this session is waiting for a route update or an address list. */
@@ -107,7 +93,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     public static void prepare(Channel client) {
         client.config().setOption(ChannelOption.AUTO_READ, false);
         client.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        ReceiveWindow.limitSession(client);
+        KernelSocket.limitReceiveBuffer(client);
     }
 
     @Override
@@ -143,35 +129,12 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         this.client = client;
         loop.addToSweep(this);
         loop.memory().charge(Footprint.EXCHANGE);
-        ticket = new RequestPacer.Ticket(() -> true, () -> loop.executor().execute(() -> resume(client, lookUp)));
-        RequestPacer pacer = ClientAddresses.mayBeShared(client)
-                ? null
-                : loop.memory().shares().pacer(ClientAddresses.clientKey(client));
-        if (ticket.begin(pacer)) {
-            route(client, lookUp);
-        } else {
-            ticket.enqueue();
-        }
-    }
-
-    private void resume(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
-        try {
-            if (!ended) {
-                route(client, lookUp);
-            }
-        } catch (RuntimeException e) {
-            abandon(e);
-        }
+        route(client, lookUp);
     }
 
     private void route(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
         unrouted = context.routesExpired(loop.tick()) ? () -> route(client, lookUp) : null;
         if (unrouted != null) {
-            return;
-        }
-        if (loop.memory().budget().isRefused(client)) {
-            end(ErrorCause.MEMORY_LIMIT);
-            client.close();
             return;
         }
         Snapshot snapshot = context.snapshot();
@@ -453,7 +416,6 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     @Override
     public void sent(int bytes) {
         bytesOut += bytes;
-        Objects.requireNonNull(ticket).received(bytes);
         counters().transferred(loop.index(), 0, bytes);
         listener.counters().sent(loop.index(), bytes);
     }
@@ -485,9 +447,6 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             // remove it later.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
-            if (ticket != null) {
-                ticket.end(cause == null && bytesOut <= SHORT_SESSION_BYTES);
-            }
             context.ended(loop.index());
         }
     }

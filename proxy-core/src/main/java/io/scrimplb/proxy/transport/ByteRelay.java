@@ -12,7 +12,6 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetAddress;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -115,7 +114,6 @@ public final class ByteRelay implements Sweepable {
 
     private final RelaySide clientSide;
     private final RelaySide endpointSide;
-    private final PausedTransfer download;
 
     /**
      * Creates a relay, which stays inactive until {@link #start} is called. From now on, no other handler may read from
@@ -132,7 +130,6 @@ public final class ByteRelay implements Sweepable {
         this.events = events;
         this.clientSide = new RelaySide(this, loop, client, endpoint, Ending.CLIENT_RESET);
         this.endpointSide = new RelaySide(this, loop, endpoint, client, Ending.ENDPOINT_RESET);
-        this.download = new PausedTransfer(loop);
     }
 
     /**
@@ -144,16 +141,8 @@ public final class ByteRelay implements Sweepable {
      */
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
-        ReceiveWindow window = ReceiveWindow.of(endpoint);
-        if (window != null) {
-            window.serve(endpoint, ClientAddresses.clientKey(client));
-        } else if (endpoint instanceof WindowLender.Borrower borrower) {
+        if (endpoint instanceof WindowLender.Borrower borrower) {
             borrower.borrowFor(ClientAddresses.clientKey(client));
-        }
-        if (events == Events.UNCOUNTED) {
-            // This connection comes from another load balancer, which carries many clients' traffic and already applies
-            // the per-client limits.
-            ClientAddresses.markShared(client);
         }
         loop.addToSweep(this);
         client.pipeline().addLast(clientSide);
@@ -255,8 +244,8 @@ public final class ByteRelay implements Sweepable {
     }
 
     @Override
-    public void forEachEndpoint(Consumer<Channel> action) {
-        action.accept(endpoint);
+    public long stalledBytes() {
+        return Footprint.ofStalled(client) + Footprint.ofStalled(endpoint);
     }
 
     @Override
@@ -320,18 +309,6 @@ public final class ByteRelay implements Sweepable {
         }
     }
 
-    /** Records that reading from a side was resumed, or paused by backpressure. */
-    void readingChanged(RelaySide side, boolean reading) {
-        if (side != endpointSide || ended()) {
-            return;
-        }
-        if (reading) {
-            download.end();
-        } else {
-            download.begin(this, endpoint, 0);
-        }
-    }
-
     /** Records that pending data was sent. */
     void progressed() {
         active = true;
@@ -353,12 +330,7 @@ public final class ByteRelay implements Sweepable {
     }
 
     /** Records that a side has half-closed, and ends the relay if both have. Returns whether the relay has ended. */
-    boolean lastInputEnded(RelaySide side) {
-        if (side == endpointSide) {
-            // The endpoint has finished sending and all its data has been read, so stop accounting for the memory in
-            // its socket's receive buffer.
-            download.end();
-        }
+    boolean lastInputEnded() {
         openInputs--;
         if (openInputs == 0) {
             end(Ending.CLOSED);
@@ -371,11 +343,6 @@ public final class ByteRelay implements Sweepable {
             return;
         }
         ending = how;
-        if (how != Ending.EVICTED && endpoint.isActive()) {
-            download.abandon();
-        } else {
-            download.end();
-        }
         close(how);
         events.ended(how);
     }

@@ -34,7 +34,6 @@ public record ClientAddresses(
 
     private static final AttributeKey<ProxyHeader> HEADER = AttributeKey.valueOf(ClientAddresses.class, "header");
 
-    private static final AttributeKey<Boolean> SHARED = AttributeKey.valueOf(ClientAddresses.class, "shared");
     private static final AttributeKey<Object> OWNER = AttributeKey.valueOf(ClientAddresses.class, "owner");
 
     /**
@@ -119,42 +118,8 @@ public record ClientAddresses(
         return client == null ? "a disconnected client" : client.getHostString();
     }
 
-    /**
-     * Marks a channel as carrying many clients, such as a connection from a trusted proxy. This exempts it from the
-     * per-client memory limit.
-     */
-    public static void markShared(Channel channel) {
-        channel.attr(SHARED).set(true);
-    }
-
-    /**
-     * Returns whether the channel is marked as carrying many clients' traffic; see {@link #markShared}. The mark is
-     * removed if a PROXY header arrives and shows that the connection belongs to a single client.
-     */
-    public static boolean isShared(Channel channel) {
-        return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
-    }
-
-    /**
-     * Returns whether many clients might share this channel's remote address. Unlike {@link #isShared}, this also
-     * covers private and local addresses, which may belong to a relay such as Docker's userland proxy.
-     */
-    public static boolean mayBeShared(Channel channel) {
-        return isShared(channel) || of(channel).isNearby();
-    }
-
-    private boolean isNearby() {
-        return client != null
-                && local != null
-                && (client.getAddress().isSiteLocalAddress()
-                        || client.getAddress().equals(local.getAddress()));
-    }
-
     /** Stores the PROXY header of a channel. To be called on its event loop. */
     public static void store(Channel channel, ProxyHeader header) {
         channel.attr(HEADER).set(header);
-        if (header.client() != null && channel.hasAttr(SHARED)) {
-            channel.attr(SHARED).set(false);
-        }
     }
 }

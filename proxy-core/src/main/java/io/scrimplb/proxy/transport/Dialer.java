@@ -165,7 +165,7 @@ public final class Dialer implements LocalEndpoint.Finder {
         }
         Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
-                ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(loop, socket, dial.endpoint()))
+                ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(socket, dial.endpoint()))
                 : streams(through, loop, dial.timeout());
         ChannelFuture connecting = client.handler(refuses(dial.endpoint()) ? new Refusal(first) : first)
                 .connect(dial.endpoint());
@@ -180,6 +180,7 @@ public final class Dialer implements LocalEndpoint.Finder {
                 // A host or container can vanish without closing its connections. Without probes, we would wait for
                 // the rest of its response until the idle timeout expires.
                 TcpKeepAlive.PATIENT.enable(socket);
+                KernelSocket.limitReceiveBuffer(socket);
                 open.put(socket, dial.endpoint());
                 socket.closeFuture().addListener(closed -> open.remove(socket));
             }
@@ -372,8 +373,7 @@ public final class Dialer implements LocalEndpoint.Finder {
         return common(loop, timeout).channelFactory(channels).option(ChannelOption.AUTO_CLOSE, false);
     }
 
-    private static void limitKernelBuffers(Loop loop, Channel socket, InetSocketAddress endpoint) {
-        ReceiveWindow.install(loop, socket);
+    private static void limitKernelBuffers(Channel socket, InetSocketAddress endpoint) {
         KernelSocket.limitUnsent(socket);
         if (!endpoint.isUnresolved() && endpoint.getAddress().isLoopbackAddress()) {
             KernelSocket.limitSegments(socket);

@@ -23,15 +23,6 @@ public final class EventLoops implements AutoCloseable {
     static final WriteBufferWaterMark WATER_MARK =
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
-    /**
-     * The socket receive buffer size to request for {@linkplain ReceiveWindow fast transfers}. Linux grants twice the
-     * requested size. The resulting 512 KB are enough for 400 Mbit/s at a 10 ms round trip.
-     *
-     * <p>Be careful about raising it. When the sender half-closes, Netty's epoll transport copies the whole buffer into
-     * this process's memory, even if reading is paused.
-     */
-    static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
-
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 
     private final SocketApi api;

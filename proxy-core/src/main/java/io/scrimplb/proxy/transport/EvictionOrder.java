@@ -117,7 +117,7 @@ final class EvictionOrder {
      * victim}. We prefer a busy connection because, behind a proxy, only a request reveals the real client's address.
      */
     Sweepable largestOfSameOwner(Sweepable victim) {
-        Object owner = ClientAddresses.memoryOwner(victim.clientChannel());
+        Object owner = victim.memoryOwner();
         Sweepable largest = victim;
         long largestBytes = 0;
         for (Entry entry : entries.values()) {
@@ -151,7 +151,7 @@ final class EvictionOrder {
 
         Entry(Sweepable holder, long nowNanos) {
             this.holder = holder;
-            this.client = ClientAddresses.memoryOwner(holder.clientChannel());
+            this.client = holder.memoryOwner();
             this.progressNanos = nowNanos;
             this.emptyNanos = nowNanos;
         }
@@ -162,7 +162,7 @@ final class EvictionOrder {
                 progressNanos = nowNanos;
             }
             mark = seen;
-            if (holder.heldBytes() == 0 && holder.kernelBytes() == 0) {
+            if (holder.heldBytes() == 0 && holder.stalledBytes() == 0) {
                 emptyNanos = nowNanos;
             }
         }
@@ -176,7 +176,7 @@ final class EvictionOrder {
             if (area == Area.HEAP) {
                 bytes = holder.heapBytes();
             } else {
-                bytes = area == Area.BUFFERS ? holder.heldBytes() : holder.kernelBytes();
+                bytes = area == Area.BUFFERS ? holder.heldBytes() : holder.stalledBytes();
                 stillNanos = Math.min(stillNanos, nowNanos - emptyNanos);
             }
             busy = holder.isBusy();

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Closes a connection without losing its last response.
  *
  * <p>Unread input causes a TCP reset, so we first half-close and discard input for a while (RFC 9112, 9.6). We also
- * wait for the kernel's send buffer to empty, because {@link MemoryBudget} cannot track closed sockets.
+ * wait for the kernel's send buffer to empty, so that the socket keeps counting as a connection.
  */
 public final class LingeringClose extends SweepableHandler {
     /** How long to wait for more data from the client once our output is shut down. */
@@ -56,7 +56,6 @@ public final class LingeringClose extends SweepableHandler {
         closing.watch.restart(System.nanoTime());
         channel.pipeline().addLast(closing);
         loop.addToSweep(closing);
-        KernelBacklog.measureSoon(channel, loop.now());
         channel.closeFuture().addListener(done -> loop.removeFromSweep(closing));
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> closing.flushed(done.isSuccess()));
     }
@@ -80,7 +79,7 @@ public final class LingeringClose extends SweepableHandler {
      * Tells the kernel to discard unsent data when the channel closes. By default, the kernel keeps trying to send for
      * minutes.
      */
-    static void discardOnClose(Channel channel) {
+    private static void discardOnClose(Channel channel) {
         if (channel.isActive()) {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
         }
@@ -91,7 +90,7 @@ public final class LingeringClose extends SweepableHandler {
      * kernel's buffer.
      */
     public static void abandon(Channel channel) {
-        if (pendingBytes(channel) > 0 || KernelBacklog.wasQueued(channel)) {
+        if (pendingBytes(channel) > 0 || waitsInKernel(channel)) {
             reset(channel);
         } else {
             channel.close();
@@ -100,7 +99,7 @@ public final class LingeringClose extends SweepableHandler {
 
     /**
      * Returns whether the kernel still has unsent data for the channel. Closing the channel would leave that data in
-     * memory, where the memory budget could no longer count it. Makes a system call.
+     * memory, beyond the reach of any limit. Makes a system call.
      */
     public static boolean waitsInKernel(Channel channel) {
         return KernelSocket.unsentBytes(channel) > 0;
@@ -215,6 +214,11 @@ public final class LingeringClose extends SweepableHandler {
     @Override
     public long heldBytes() {
         return pendingBytes(channel) + HeldInput.of(channel);
+    }
+
+    @Override
+    public long stalledBytes() {
+        return Footprint.ofStalledOutput(channel);
     }
 
     @Override

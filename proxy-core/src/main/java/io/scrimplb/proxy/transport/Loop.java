@@ -308,7 +308,7 @@ public final class Loop {
         try {
             long now = tick();
             forEachSweepable(one -> one.sweep(now));
-            memory.sweep(now);
+            memory.audit(now);
         } catch (RuntimeException e) {
             unexpectedFailure(e);
         } catch (Error e) {

@@ -6,14 +6,11 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.util.AttributeKey;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
-import java.util.ArrayDeque;
-import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * overestimates usage over time, so we regularly measure all connections. This is called an audit. If the measured
  * usage is over budget, we close connections; see {@link EvictionOrder}.
  *
- * <p>For kernel socket buffers, see {@link ClientShares} and {@link PausedTransfer}.
+ * <p>No client has a limit of its own. Until an area of the budget is exhausted, one client may use all of it.
  */
 public final class MemoryLedger {
     /**
@@ -53,20 +50,22 @@ public final class MemoryLedger {
 
     private static final WriteBufferWaterMark SCARCE_WATER_MARK = new WriteBufferWaterMark(512, 1024);
 
+    /** A read of this size indicates that a client has started an upload. */
+    private static final int UPLOAD_READ_BYTES = 16 * 1024;
+
+    private static final AttributeKey<Boolean> HAS_UPLOADED = AttributeKey.valueOf(MemoryLedger.class, "uploaded");
+    private static final AttributeKey<Boolean> HAS_STALLED = AttributeKey.valueOf(MemoryLedger.class, "stalled");
+
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final Logger log = LoggerFactory.getLogger(MemoryLedger.class);
 
     private final Loop loop;
     private final MemoryBudget budget;
     private final EvictionOrder order = new EvictionOrder();
-    private final ClientShares shares;
     private final ChannelHandler enforcer = new Enforcer();
     private final AtomicBoolean auditScheduled = new AtomicBoolean();
 
     private final PenalizedClients throttled = new PenalizedClients();
-
-    /** The actions that {@link #afterEvent} has postponed until it is safe to close connections. */
-    private final Queue<Runnable> postponed = new ArrayDeque<>(0);
 
     /** The memory use that this loop has reported to the shared budget, in bytes, indexed by {@code Area} ordinal. */
     private final long[] booked = new long[Area.values().length];
@@ -78,6 +77,7 @@ public final class MemoryLedger {
     private long chargedBytes;
 
     private long maxChargedBytes;
+    private long newlyStalledBytes;
     private long passedBytes;
     private long maxPassedBytes;
 
@@ -87,19 +87,13 @@ public final class MemoryLedger {
      */
     private long maxAllocatedBytes;
 
-    /** Counts this loop's downloads that are paused beyond the idle timeout. Null while there are none. */
-    private volatile @Nullable LongPauses longPauses;
-
-    private long sweeps;
     private boolean scarce;
     private boolean auditing;
-    private int audits;
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
     MemoryLedger(Loop loop, MemoryBudget budget) {
         this.loop = loop;
         this.budget = budget;
-        this.shares = new ClientShares(loop);
         planNextAudit();
     }
 
@@ -137,14 +131,6 @@ public final class MemoryLedger {
     }
 
     /**
-     * Returns the number of audits so far. Each audit measures the memory of all connections and discards the estimates
-     * that callers reported earlier.
-     */
-    public int audits() {
-        return audits;
-    }
-
-    /**
      * Closes connections to free memory if the budget is exhausted. Do not call this in the middle of processing a
      * request, because it may close that request's connection.
      */
@@ -152,31 +138,18 @@ public final class MemoryLedger {
         if (auditing) {
             return;
         }
-        runPostponed();
         boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || passedBytes > maxPassedBytes;
         if (chargedBytes > maxChargedBytes) {
             due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
             chargedBytes = 0;
         }
+        if (newlyStalledBytes > step(Area.SOCKETS)) {
+            due |= book(Area.SOCKETS, newlyStalledBytes) > budget.limit(Area.SOCKETS);
+            newlyStalledBytes = 0;
+        }
         if (due) {
             audit(loop.tick());
             budget.auditOthers(this);
-        }
-    }
-
-    /**
-     * Runs an action as soon as connections can be closed safely: after the current read, or else at the end of the
-     * loop iteration. An ordinary event loop task would run too late to limit memory, because the loop may read from
-     * hundreds of sockets before it runs tasks.
-     */
-    void afterEvent(Runnable action) {
-        postponed.add(action);
-        loop.executor().execute(this::runPostponed);
-    }
-
-    private void runPostponed() {
-        for (Runnable action = postponed.poll(); action != null; action = postponed.poll()) {
-            action.run();
         }
     }
 
@@ -210,7 +183,7 @@ public final class MemoryLedger {
      * any client is restricted.
      */
     boolean isAtRest() {
-        return !scarce && throttled.isEmpty() && shares.isAtRest() && longPauses == null;
+        return !scarce && throttled.isEmpty();
     }
 
     /** Returns whether buffer memory is scarce. If so, buffer as little data as possible for each new slow client. */
@@ -229,60 +202,16 @@ public final class MemoryLedger {
         return TightAllocator.unpooledBytes() > limit + limit / OVERDRAFT_PART;
     }
 
-    public ClientShares shares() {
-        return shares;
-    }
-
-    /**
-     * Measures kernel memory and closes connections of clients that exceed the per-client limit. Then recounts all
-     * memory and enforces the overall budget.
-     */
-    void sweep(long nowNanos) {
-        sweeps++;
-        LongPauses pauses = longPauses;
-        if (pauses != null && !pauses.endSweep()) {
-            longPauses = null;
-        }
-        shares.enforce(nowNanos);
-        audit(nowNanos);
-    }
-
-    /** Returns the number of completed sweeps. */
-    public long sweeps() {
-        return sweeps;
-    }
-
-    /**
-     * Returns whether there are enough resources for a download to stay paused beyond the idle timeout. Call this once
-     * per sweep for each such download.
-     *
-     * @param client the result of {@link ClientAddresses#clientKey}
-     */
-    public boolean admitLongPause(long client, long nowNanos) {
-        LongPauses pauses = longPauses;
-        if (pauses == null) {
-            pauses = new LongPauses(budget);
-            longPauses = pauses;
-        }
-        return pauses.admit(client, nowNanos);
-    }
-
-    @Nullable
-    LongPauses longPauses() {
-        return longPauses;
-    }
-
     /** Recounts the memory in use, and evicts connections if it exceeds the budget. */
     void audit(long nowNanos) {
         auditing = true;
-        audits++;
         try {
             throttled.expire(nowNanos);
             count();
             adaptToScarcity();
             if (budget.utilization() > OBSERVED_FROM) {
                 loop.forEachSweepable(holder -> order.observe(holder, nowNanos));
-                evict(Area.KERNEL, nowNanos);
+                evict(Area.SOCKETS, nowNanos);
                 evict(Area.BUFFERS, nowNanos);
                 evict(Area.HEAP, nowNanos);
             } else {
@@ -320,6 +249,7 @@ public final class MemoryLedger {
     private void planNextAudit() {
         chargedBytes = 0;
         maxChargedBytes = step(Area.HEAP);
+        newlyStalledBytes = 0;
         passedBytes = 0;
         maxPassedBytes = 4 * step(Area.BUFFERS);
         maxAllocatedBytes = Math.max(
@@ -336,7 +266,7 @@ public final class MemoryLedger {
         loop.forEachSweepable(holder -> {
             held[Area.HEAP.ordinal()] += holder.heapBytes();
             held[Area.BUFFERS.ordinal()] += holder.heldBytes();
-            held[Area.KERNEL.ordinal()] += holder.kernelBytes();
+            held[Area.SOCKETS.ordinal()] += holder.stalledBytes();
         });
         for (Area area : Area.values()) {
             book(area, held[area.ordinal()] - booked[area.ordinal()]);
@@ -385,35 +315,6 @@ public final class MemoryLedger {
         close(holder);
     }
 
-    /**
-     * Closes a connection because its client has exceeded a per-client memory limit. Must not be called while an
-     * exchange is being processed.
-     */
-    void evictBeyondShare(Sweepable holder, long nowNanos) {
-        Channel channel = holder.clientChannel();
-        if (channel == null || holder.sweepIndex() == Sweepable.NOT_SWEPT) {
-            return;
-        }
-        throttled.add(ClientAddresses.clientKey(channel), nowNanos);
-        if (mayLog(nowNanos)) {
-            log.warn(
-                    "{} has too many stalled transfers: closing some of its connections. If that address is a"
-                            + " proxy for many clients, add it to trusted-proxies",
-                    holder.clientText());
-        }
-        discardOnClose(holder);
-        loop.guarded(holder, this::close);
-    }
-
-    /**
-     * Configures a connection's client and endpoint sockets to discard unsent data on close. Otherwise the data would
-     * keep using kernel memory.
-     */
-    private static void discardOnClose(Sweepable holder) {
-        LingeringClose.discardOnClose(Objects.requireNonNull(holder.clientChannel()));
-        holder.forEachEndpoint(LingeringClose::discardOnClose);
-    }
-
     private boolean mayLog(long nowNanos) {
         if (nowNanos - loggedNanos < LOG_INTERVAL_NANOS) {
             return false;
@@ -424,10 +325,6 @@ public final class MemoryLedger {
 
     private void close(Sweepable holder) {
         Channel channel = holder.clientChannel();
-        KernelBacklog backlog = KernelBacklog.of(channel);
-        if (backlog != null && backlog.stuckBytes() > 0) {
-            discardOnClose(holder);
-        }
         budget.countEviction();
         holder.evict();
         if (channel != null && !channel.isOpen()) {
@@ -462,21 +359,24 @@ public final class MemoryLedger {
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
-            if (message instanceof ByteBuf bytes && ctx.channel().parent() != null) {
-                ReceiveWindow.limitUpload(ctx.channel(), bytes.readableBytes());
+            if (message instanceof ByteBuf bytes
+                    && bytes.readableBytes() >= UPLOAD_READ_BYTES
+                    && ctx.channel().parent() != null
+                    && ctx.channel().attr(HAS_UPLOADED).setIfAbsent(true) == null) {
+                KernelSocket.limitReceiveBuffer(ctx.channel());
             }
             ctx.fireChannelRead(message);
             enforce();
         }
 
-        /**
-         * Passes the event to the other handlers, and then runs the actions queued by {@code afterEvent}. The handlers
-         * go first because they may queue more actions as they flush.
-         */
+        /** Notices a burst of stalling transfers between two sweeps. A slow transfer stalls often, but counts once. */
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
             ctx.fireChannelReadComplete();
-            runPostponed();
+            if (!ctx.channel().config().isAutoRead()
+                    && ctx.channel().attr(HAS_STALLED).setIfAbsent(true) == null) {
+                newlyStalledBytes += Footprint.STALLED_INPUT;
+            }
         }
     }
 }

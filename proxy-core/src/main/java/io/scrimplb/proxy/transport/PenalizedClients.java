@@ -5,8 +5,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The {@linkplain ClientAddresses#clientKey clients} that exceeded a memory limit in the last five seconds. Their new
- * requests are refused or throttled, so that they cannot immediately use up the memory again. Times are {@link
+ * The {@linkplain ClientAddresses#clientKey clients} that were evicted in the last five seconds. Their new
+ * requests are throttled, so that they cannot immediately use up the memory again. Times are {@link
  * System#nanoTime()} values. Thread-safe.
  */
 final class PenalizedClients {

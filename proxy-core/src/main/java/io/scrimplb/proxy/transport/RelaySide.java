@@ -92,7 +92,6 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
 
     void setReading(boolean on) {
         self.config().setAutoRead(on);
-        relay.readingChanged(this, on);
     }
 
     void sweep() {
@@ -155,7 +154,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         flush();
-        if (bulkBytes >= SPLICE_AFTER_BYTES && !ReceiveWindow.mayGrow(self)) {
+        if (bulkBytes >= SPLICE_AFTER_BYTES) {
             bulkBytes = 0;
             splice();
         }
@@ -207,7 +206,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         }
         inputOpen = false;
         stopSplicing();
-        if (!relay.lastInputEnded(this)) {
+        if (!relay.lastInputEnded()) {
             peer.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> endPeerOutput());
         }
     }

@@ -57,7 +57,6 @@ public record SplicedBody(int sent, ByteBuf rest) {
     public static SplicedBody move(Loop loop, Channel from, Channel to, long remaining) throws IOException {
         if (!(from instanceof EpollSocketChannel source
                 && to instanceof EpollSocketChannel target
-                && !ReceiveWindow.mayGrow(source)
                 && DirectSocket.canWrite(target))) {
             return NOTHING;
         }

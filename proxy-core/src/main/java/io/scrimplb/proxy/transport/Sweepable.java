@@ -2,7 +2,6 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import java.net.InetAddress;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +55,11 @@ public interface Sweepable {
         return null;
     }
 
+    /** Returns the key under which the memory of several objects is added up to find the largest holder. */
+    default Object memoryOwner() {
+        return ClientAddresses.memoryOwner(clientChannel());
+    }
+
     /** Describes the client for a log line. */
     default String clientText() {
         Channel channel = clientChannel();
@@ -81,24 +85,12 @@ public interface Sweepable {
         return 0;
     }
 
-    /** Calls {@code action} for each endpoint connection that currently serves only this client connection. */
-    default void forEachEndpoint(Consumer<Channel> action) {}
-
     /**
-     * Returns whether the client is uploading a body that is consumed within this process, rather than forwarded to
-     * another server.
+     * Estimates the socket buffers that this object's stalled transfers fill. A transfer is stalled while the proxy has
+     * stopped reading from the sender because the receiver is slower. See {@link Footprint#ofStalled}.
      */
-    default boolean receivesUploadLocally() {
-        return false;
-    }
-
-    /**
-     * Returns how many bytes were stuck in kernel buffers at the last sweep. This covers the client's socket and the
-     * endpoint sockets that {@link #forEachEndpoint} visits.
-     */
-    default long kernelBytes() {
-        KernelBacklog backlog = KernelBacklog.of(clientChannel());
-        return backlog == null ? 0 : backlog.stuckBytes();
+    default long stalledBytes() {
+        return 0;
     }
 
     /**

@@ -32,12 +32,6 @@ public final class UnreadInput {
     public interface Source {
         /** The equivalent of {@link UnreadInput#isAbsent} for this channel. */
         boolean hasNoUnreadInput();
-
-        /**
-         * Returns whether this channel has buffered so much unread data that flow control may be keeping the remote
-         * side from sending more.
-         */
-        boolean mayBlockSender();
     }
 
     UnreadInput() {}

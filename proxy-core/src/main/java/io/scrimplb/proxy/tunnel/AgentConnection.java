@@ -167,7 +167,7 @@ final class AgentConnection extends TunnelConnection {
      * connect} method tells the load balancer that the stream is accepted.
      */
     private StreamChannel channelFor(int streamId) {
-        return new StreamChannel(loop, 1, (created, to) -> {
+        return new StreamChannel(loop, (created, to) -> {
             TunnelStream own = new TunnelStream(created, loop.executor());
             accept(streamId, own);
             return own;
@@ -179,7 +179,7 @@ final class AgentConnection extends TunnelConnection {
      * looks like a connection accepted from the load balancer's address.
      */
     private void handOver(int streamId, Destination.Listener listener) {
-        StreamChannel client = new StreamChannel(listener.loop(), TunnelHub.UNREAD_WEIGHT, (created, to) -> {
+        StreamChannel client = new StreamChannel(listener.loop(), (created, to) -> {
             TunnelStream own = new TunnelStream(created, loop.executor());
             loop.executor().execute(() -> accept(streamId, own));
             return own;

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.scrimplb.proxy.transport.ByteQueue;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReceiveBacklog implements Sweepable {
     private final Loop loop;
-    private final int weight;
+    private final LongSupplier client;
     private final Runnable cut;
     private final ByteQueue unread = new ByteQueue();
     private long polled;
     private int sweepIndex = NOT_SWEPT;
 
     /**
-     * @param weight how many bytes to charge to the memory budget for each byte of the initial window
+     * @param client returns the key of the client that the stream currently serves
      * @param cut aborts the stream
      */
-    ReceiveBacklog(Loop loop, int weight, Runnable cut) {
+    ReceiveBacklog(Loop loop, LongSupplier client, Runnable cut) {
         this.loop = loop;
-        this.weight = weight;
+        this.client = client;
         this.cut = cut;
     }
 
@@ -55,10 +56,6 @@ final class ReceiveBacklog implements Sweepable {
         return next;
     }
 
-    long bytes() {
-        return unread.bytes();
-    }
-
     boolean isEmpty() {
         return unread.isEmpty();
     }
@@ -77,8 +74,12 @@ final class ReceiveBacklog implements Sweepable {
 
     @Override
     public long heldBytes() {
-        // Data beyond the initial window needs no safety margin, because memory was borrowed for it in advance.
-        return unread.bytes() + (weight - 1L) * Math.min(unread.bytes(), WireStream.INITIAL_WINDOW_BYTES);
+        return unread.capacity();
+    }
+
+    @Override
+    public Object memoryOwner() {
+        return client.getAsLong();
     }
 
     @Override

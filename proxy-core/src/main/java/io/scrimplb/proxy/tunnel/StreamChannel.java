@@ -93,14 +93,13 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private BooleanSupplier applicationIsQuiet = () -> true;
 
     /**
-     * @param unreadWeight how many bytes to charge to the memory budget for each unread byte
      * @param opener opens the stream asynchronously; called on the channel's event loop when the channel connects
      */
-    StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
+    StreamChannel(Loop loop, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
         super(null);
         this.opener = opener;
         this.memory = loop.memory();
-        this.unread = new ReceiveBacklog(loop, unreadWeight, this::cutOff);
+        this.unread = new ReceiveBacklog(loop, () -> client, this::cutOff);
     }
 
     WindowLender lender() {
@@ -123,15 +122,6 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         unconfirmed = true;
         Objects.requireNonNull(stream).mark();
         return true;
-    }
-
-    /**
-     * Returns whether we have so much unread data that flow control may be blocking the sender. A quarter of the
-     * initial window is enough, because we also delay window updates for data already read.
-     */
-    @Override
-    public boolean mayBlockSender() {
-        return unread.bytes() >= WireStream.INITIAL_WINDOW_BYTES / 4;
     }
 
     /**

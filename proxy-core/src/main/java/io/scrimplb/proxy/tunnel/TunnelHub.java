@@ -39,13 +39,6 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
      */
     static final int MAX_EARLY = 128;
 
-    /**
-     * Each unread byte in a stream's initial window counts as three bytes in the memory budget. The extra bytes cover unused buffer
-     * space and data passing between threads. We overestimate because running out of memory would break the whole
-     * tunnel.
-     */
-    static final int UNREAD_WEIGHT = 3;
-
     private static final Duration EARLY = Duration.ofSeconds(5);
 
     /** Interval at which unused tunnels are removed. */
@@ -175,12 +168,12 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     @Override
     public Channel newChannel(Loop loop) {
-        return new StreamChannel(loop, UNREAD_WEIGHT, (channel, endpoint) -> open(channel, endpoint, false, 0));
+        return new StreamChannel(loop, (channel, endpoint) -> open(channel, endpoint, false, 0));
     }
 
     @Override
     public Channel newFlow(Loop loop, InetSocketAddress endpoint, long flow) {
-        Channel stream = new StreamChannel(loop, UNREAD_WEIGHT, (channel, to) -> open(channel, to, true, flow));
+        Channel stream = new StreamChannel(loop, (channel, to) -> open(channel, to, true, flow));
         HubTunnel tunnel = tunnels.get(TunnelAddress.backendOf(endpoint.getAddress()));
         Ends ends = tunnel == null ? null : tunnel.ends();
         boolean onThisHost = ends != null

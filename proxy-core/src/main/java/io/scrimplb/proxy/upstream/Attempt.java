@@ -448,8 +448,8 @@ public final class Attempt {
     }
 
     /**
-     * Returns whether to abort a paused download to free its endpoint. For example, the endpoint may be draining, or
-     * other requests may be waiting for its workers.
+     * Returns whether to abort a paused download to free its endpoint. That is necessary if the endpoint is being
+     * removed, or has reached its limit of concurrent requests.
      */
     public boolean mustFreeEndpoint() {
         if (current == null || upstream == null) {
@@ -459,16 +459,8 @@ public final class Attempt {
         if (state.retired() || state.health().isExcluded() || state.health().has(EndpointFact.LEAVING)) {
             return true;
         }
-        // We need not abort a paused download if a configured idle timeout will end it. Child load balancers and file
-        // servers also deal with paused downloads on their own.
-        if (current.isChild()
-                || current.mayChangePath()
-                || upstream.health().timeouts().tunnelIdle().isPresent()) {
-            return false;
-        }
-        return !current.fit()
-                || state.inFlight() >= pick.capacity(current)
-                || state.blockedWorker().areAllBusy(loop.now());
+        // An application that sets its own idle timeout has decided how long a download may occupy it.
+        return upstream.health().timeouts().tunnelIdle().isEmpty() && state.inFlight() >= pick.capacity(current);
     }
 
     private void awaitWorker(Endpoint endpoint) {

@@ -45,12 +45,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private static final int MAX_IDLE_PER_LOOP = 4096;
 
     /**
-     * The maximum number of pooled connections with an {@linkplain Connection#isWide enlarged} receive buffer. Each
-     * such connection can tie up a lot of kernel memory if it is reused for a slow client.
-     */
-    private static final int MAX_WIDE_PER_LOOP = 8;
-
-    /**
      * The idle timeout for pooled connections. It should be shorter than the endpoint's own timeout, which is typically
      * at least 30 seconds.
      */
@@ -65,7 +59,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private final Loop loop;
     private final Map<EndpointState, List<C>> pools = new IdentityHashMap<>();
     private int idleCount;
-    private int wideCount;
     private int unwanted;
     private int sweepIndex = NOT_SWEPT;
 
@@ -89,20 +82,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
         /** Returns whether the connection has carried more than one request. */
         boolean reused();
-
-        /**
-         * Returns whether the kernel's receive buffer has been enlarged. The result must not change while the
-         * connection is idle.
-         */
-        boolean isWide();
-
-        /**
-         * Tries to shrink the kernel's receive buffer back to its initial size.
-         *
-         * @return false if the buffer stays enlarged. This happens on low-latency connections, where shrinking causes
-         *     retransmissions
-         */
-        boolean narrow();
 
         void close();
 
@@ -143,7 +122,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 break;
             }
             C found = pool.remove(index);
-            count(found, -1);
+            idleCount--;
             if (!endpoint.sendsSurplus(nowNanos)
                     && !endpoint.health().outdates(found.idleSinceNanos())
                     && found.isClean()) {
@@ -199,7 +178,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         }
         if (pool.size() >= MAX_IDLE
                 || idleCount >= MAX_IDLE_PER_LOOP
-                || (connection.isWide() && wideCount >= MAX_WIDE_PER_LOOP && !connection.narrow())
                 || endpoint.health().isHeld()
                 || endpoint.sendsSurplus(nowNanos)) {
             return false;
@@ -222,7 +200,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             unwanted++;
             return false;
         }
-        count(connection, 1);
+        idleCount++;
         connection.idleSinceNanos(nowNanos);
         pool.add(connection);
         return true;
@@ -232,13 +210,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public void remove(EndpointState endpoint, C connection) {
         List<C> pool = pools.get(endpoint);
         if (pool != null && pool.removeIf(idle -> idle == connection)) {
-            count(connection, -1);
+            idleCount--;
         }
-    }
-
-    private void count(C connection, int change) {
-        idleCount += change;
-        wideCount += connection.isWide() ? change : 0;
     }
 
     @Override
@@ -297,7 +270,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
     private void closeOldest(List<C> pool) {
         C oldest = pool.remove(0);
-        count(oldest, -1);
+        idleCount--;
         oldest.close();
     }
 

@@ -112,18 +112,17 @@ class PausedDownloadTest {
         await().until(() -> timeouts() == 1);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aPausedDownloadGivesUpAWorkerThatAnotherRequestNeeds(boolean declared) throws Exception {
-        proxy.start(spec(singleWorker).queue(declared ? new QueueSpec(1, 1, Duration.ofHours(1)) : QueueSpec.DEFAULT));
+    @Test
+    void aPausedDownloadMakesRoomAtTheLimitOfConcurrentRequests() throws Exception {
+        proxy.start(spec(singleWorker).queue(new QueueSpec(1, 1, Duration.ofHours(1))));
         download(LARGE, "keep-alive");
 
         assertThat(proxy.client().get("a.test", "/1").status()).isEqualTo(200);
     }
 
     @Test
-    void slowRequestsDoNotEndAPauseThatTheApplicationAllows() throws Exception {
-        proxy.start(spec(singleWorker).timeouts(limit(Duration.ofHours(1))));
+    void aLongPollDoesNotEndAPause() throws Exception {
+        proxy.start(spec(singleWorker));
         download(LARGE, "keep-alive");
 
         proxy.client().head("GET /1 HTTP/1.1", "Host: a.test");
@@ -153,14 +152,14 @@ class PausedDownloadTest {
     }
 
     @Test
-    void clientsBehindATrustedProxyHaveSeparateShares() throws Exception {
-        proxy.start(spec(endpoint).trusted("127.0.0.0/8"));
-        for (int i = 0; i < 20; i++) {
-            String client = i < 3 ? "192.0.2.1" : "2001:db8:1:" + i + "::1";
-            proxy.client().head("GET /" + LARGE + " HTTP/1.1", "Host: a.test", "X-Forwarded-For: " + client);
+    void oneClientMayPauseManyDownloads() throws Exception {
+        proxy.start(spec(endpoint));
+        for (int i = 0; i < 40; i++) {
+            download(LARGE, "keep-alive");
         }
 
-        await().during(IDLE.multipliedBy(2)).until(() -> proxy.server().activeExchanges() == 19);
+        assertNothingTimesOut();
+        assertThat(proxy.server().activeExchanges()).isEqualTo(40);
     }
 
     private static SpecBuilder spec(HttpEndpoint to) {

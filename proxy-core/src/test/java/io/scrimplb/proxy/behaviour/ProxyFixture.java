@@ -331,9 +331,6 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 .pollInterval(POLL)
                 .untilAsserted(() -> {
                     assertThat(running.activeExchanges()).as("active exchanges").isZero();
-                    assertThat(running.memory().pausedBytes())
-                            .as("bytes of paused transfers")
-                            .isZero();
                     assertThat(running.traffic().endpoints())
                             .as("endpoints with attempts begun and not ended")
                             .extracting(EndpointCounters::inFlight)

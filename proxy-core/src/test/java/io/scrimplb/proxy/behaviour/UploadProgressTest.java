@@ -95,12 +95,12 @@ class UploadProgressTest {
     @Test
     void emptyFramesDoNotKeepAWebSocketOverHttp2Open() throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
-            exchange.raw(KernelMemoryTest.switchingProtocols(exchange));
+            exchange.raw(StalledTransfersTest.switchingProtocols(exchange));
             exchange.connectionEnded();
         }));
         proxy.start(SpecBuilder.webTo(endpoint.address()).tunnelIdle(Duration.ofSeconds(1)));
         H2Client client = proxy.with(H2Client.connect(proxy.web()));
-        int stream = KernelMemoryTest.openWebSocket(client);
+        int stream = StalledTransfersTest.openWebSocket(client);
         client.next(H2Frame.HEADERS, stream);
 
         await().pollInterval(Duration.ofMillis(50)).until(() -> {

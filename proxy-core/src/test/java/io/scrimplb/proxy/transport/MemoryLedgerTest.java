@@ -258,8 +258,8 @@ final class MemoryLedgerTest {
         }
 
         @Override
-        public long kernelBytes() {
-            return area == Area.KERNEL ? bytes : 0;
+        public long stalledBytes() {
+            return area == Area.SOCKETS ? bytes : 0;
         }
 
         @Override

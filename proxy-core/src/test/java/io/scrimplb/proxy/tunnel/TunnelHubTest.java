@@ -194,7 +194,7 @@ final class TunnelHubTest {
             accepted.setSoTimeout(PATIENCE_MILLIS);
 
             accepted.getOutputStream().write(new byte[20_000]);
-            await().until(() -> loops.memory().used(Area.BUFFERS) == TunnelHub.UNREAD_WEIGHT * 20_000);
+            await().until(() -> loops.memory().used(Area.BUFFERS) >= 20_000);
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::evict));
 
             assertThat(failure.get()).hasMessageContaining("too much data is queued");

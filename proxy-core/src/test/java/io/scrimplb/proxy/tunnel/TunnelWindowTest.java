@@ -30,7 +30,7 @@ final class TunnelWindowTest {
     void open() {
         channel.freezeTime();
         stream = new HubConnection(channel, changed -> {}).add(1);
-        StreamChannel reader = new StreamChannel(loop, 1, (created, to) -> null);
+        StreamChannel reader = new StreamChannel(loop, (created, to) -> null);
         channel.eventLoop().register(reader);
         // A closed channel discards its input without consuming it, so the test decides what counts as read.
         reader.close();

@@ -119,7 +119,6 @@ class StalledClientsIT {
         tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
     }
 
-    /** Each client has its own address, because one client would exceed its share before the buffers become scarce. */
     private static InetSocketAddress ownAddress(int client) {
         return new InetSocketAddress("127.0." + (1 + client / 250) + "." + (1 + client % 250), 0);
     }

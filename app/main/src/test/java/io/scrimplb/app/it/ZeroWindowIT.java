@@ -1,10 +1,14 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.BufferedInputStream;
@@ -13,10 +17,13 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -24,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -36,28 +44,36 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** A client asks for large responses and does not take them. The kernel tells, through {@code ss}, what that costs. */
 @Tag(Part.FLOODS)
 class ZeroWindowIT {
-    private static final long MAX_KERNEL_BYTES = 16_000_000;
-    private static final long CEILING_BYTES = 32_000_000;
+    private static final long MB = 1_000_000;
+    private static final long CONTAINER_BYTES = 256L << 20;
 
-    /** The ceiling is enforced within two sweeps. */
-    private static final long MAX_EXCESS_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+    private static final String CADDYFILE = """
+            {
+                admin off
+                servers {
+                    protocols h1 h2 h2c
+                }
+            }
+            http://:%d {
+                bind 127.0.0.1
+                reverse_proxy 127.0.0.1:%d
+            }
+            """;
 
-    /** The documented maximum of one client. */
-    private static final long MAX_PEAK_BYTES = 88L << 20;
+    private static final String HAPROXY = """
+            listen web
+                mode http
+                bind 127.0.0.1:%d
+                server origin 127.0.0.1:%d
+            """;
 
-    /** Long enough for an attack to be repeated after the client's refusal has ended. */
+    /** Long enough for an attack to be repeated after the client's throttling has ended. */
     private static final long REPEATED_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int LARGE = 40 << 20;
     private static final int SLOW_READ_BYTES = 32 * 1024;
     private static final byte[] LARGE_REQUEST = "GET /large HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII);
-
-    /** The sockets are measured from the start, until the attack has lasted this long and the other client has made so many requests. */
-    private static final long ATTACK_NANOS = TimeUnit.SECONDS.toNanos(4);
-
-    private static final int REQUESTS = 200;
-    private static final int REQUESTS_PER_SAMPLE = 10;
 
     /** The memory of the receive queue and of the send queue. */
     private static final Pattern QUEUES = Pattern.compile("skmem:\\(r(\\d+),.*?,w(\\d+),");
@@ -68,13 +84,16 @@ class ZeroWindowIT {
     @TempDir
     Path directory;
 
-    /** Ways to get many responses under way, which the pacing of requests cannot tell from honest use. */
+    /** Ways to get many responses under way. */
     enum Attack {
         AFTER_SMALL_RESPONSES,
         OPENED_WINDOW,
-        /** Stalls only a few responses, after it has taken enough of them to make their buffers grow. */
+        /** Stalls only a few responses, after it has read them fast. */
         FEW_FAST_RESPONSES,
         LATE_FIRST_BYTE,
+        NO_WINDOW,
+        HTTP1_SLOW_READERS,
+        TCP_SLOW_READERS,
         HTTP1,
         HTTP1_AFTER_SMALL_RESPONSES,
         TCP,
@@ -85,114 +104,132 @@ class ZeroWindowIT {
         long intervalMillis() {
             return switch (this) {
                 case HTTP1_ABANDONED, TCP_ABANDONED -> 200;
-                case FEW_FAST_RESPONSES -> 6_500;
+                case HTTP1_SLOW_READERS, TCP_SLOW_READERS -> 100;
                 default -> 1_000;
             };
         }
     }
 
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
+    private Scrimp balancer;
     private int port;
     private int tcpPort;
     private int originPort;
     private int asked;
     private int served;
 
-    @ParameterizedTest(name = "{0} connections with {1} requests, {2} MB")
-    @CsvSource({"1,64,512", "6,128,512", "1,64,128", "6,128,128"})
-    void theAttackerPinsLittleAndAnotherClientIsServed(int connections, int requests, long megabytes) throws Exception {
-        start(megabytes);
-        for (int i = 0; i < connections; i++) {
-            http2(0).getOutputStream().write(Flood.requests(0, requests, "/large"));
-        }
-        long ofProxy = 0;
-        long ofApplication = 0;
-        for (long begin = System.nanoTime(); asked < REQUESTS || System.nanoTime() - begin < ATTACK_NANOS; ) {
-            ofProxy = Math.max(ofProxy, queuedBytes("sport = :" + port + " or dport = :" + originPort));
-            ofApplication = Math.max(ofApplication, queuedBytes("sport = :" + originPort));
-            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
-                ask();
-            }
-        }
+    @ParameterizedTest
+    @EnumSource
+    void anAttackStaysNearTheTotalOfAContainer(Attack attack) throws Exception {
+        MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), CONTAINER_BYTES);
+        rig.confineNext(CONTAINER_BYTES);
+        start(plan, false);
 
-        Figures.tell(
-                connections + " x " + requests + " requests without a window",
-                ofProxy / 1024 + " KiB in the load balancer's sockets, " + ofApplication / 1024
-                        + " KiB in the application's, " + served + " of " + asked + " other requests served");
-        assertThat(ofProxy + ofApplication).isLessThan(MAX_KERNEL_BYTES);
-        assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
+        long median = withstand(attack);
+
+        // A container has half as much again for the sockets that the total does not count.
+        assertThat(median).isLessThan(plan.socketBytes() * 3 / 2);
+    }
+
+    @ParameterizedTest(name = "{0} with {1} MB, through a tunnel: {2}")
+    @CsvSource({
+        "NO_WINDOW,128,false",
+        "NO_WINDOW,192,false",
+        "HTTP1,192,false",
+        "NO_WINDOW,128,true",
+        "NO_WINDOW,192,true",
+        "LATE_FIRST_BYTE,192,true",
+        "HTTP1,192,true"
+    })
+    void anotherClientIsServedOnAMachine(Attack attack, long megabytes, boolean tunnel) throws Exception {
+        start(machine(megabytes), tunnel);
+
+        withstand(attack);
     }
 
     @ParameterizedTest
-    @EnumSource
-    void anAttackThatIsRepeatedIsCutDownAtOnce(Attack attack) throws Exception {
-        start(192);
+    @EnumSource(names = {"HTTP1", "FEW_FAST_RESPONSES", "LATE_FIRST_BYTE"})
+    void stalledResponsesCostNoMoreThanInCaddyAndHaproxy(Attack attack) throws Exception {
+        start(machine(192), false);
+        long own = settledBytes("Scrimp LB", attack);
+
+        port = Ports.listen();
+        Files.writeString(directory.resolve("Caddyfile"), CADDYFILE.formatted(port, originPort));
+        Scrimp caddy = rig.installed("caddy", "caddy", directory, Map.of("HOME", directory.toString()), "run");
+        assertThat(own).isLessThan(settledBytes("Caddy", attack));
+        caddy.close();
+
+        port = Ports.listen();
+        Files.writeString(directory.resolve("haproxy.cfg"), HAPROXY.formatted(port, originPort));
+        rig.installed("haproxy", "haproxy", directory, Map.of(), "-f", "haproxy.cfg");
+        assertThat(own).isLessThan(settledBytes("HAProxy", attack));
+    }
+
+    /** Attacks once, and returns the memory in the sockets of the proxy and the application when it has stopped growing. */
+    private long settledBytes(String proxy, Attack attack) throws Exception {
+        Waiting.routed(port, "a", "served");
+        launch(attack);
+        AtomicLong most = new AtomicLong();
+        await().during(Duration.ofSeconds(2)).until(() -> {
+            long bytes = proxyBytes() + applicationBytes();
+            return bytes > 0 && bytes <= most.getAndAccumulate(bytes, Math::max);
+        });
+        Figures.tell(
+                attack + " at " + proxy,
+                "%d MB in its sockets, %d MB in the application's"
+                        .formatted(proxyBytes() / MB, applicationBytes() / MB));
+        closeSockets();
+        Waiting.until("the application's sockets are empty", () -> applicationBytes() == 0);
+        return most.get();
+    }
+
+    private static MemoryPlan machine(long megabytes) {
+        return MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(megabytes << 20), 0);
+    }
+
+    /**
+     * Repeats an attack while another client makes requests and has paused a download. Returns the median memory in the
+     * load balancer's sockets.
+     */
+    private long withstand(Attack attack) throws Exception {
+        Socket paused = rig.closing(new Socket(InetAddress.getLoopbackAddress(), port));
+        paused.setSoTimeout(PATIENCE_MILLIS);
+        paused.getOutputStream().write(LARGE_REQUEST);
         ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
         rig.closing((AutoCloseable) attacker::shutdownNow);
         Future<?> attacking = attacker.scheduleWithFixedDelay(
                 () -> launch(attack), 0, attack.intervalMillis(), TimeUnit.MILLISECONDS);
 
         List<Long> samples = new ArrayList<>();
-        long begin = System.nanoTime();
-        long belowNanos = begin;
-        long excessNanos = 0;
-        while (System.nanoTime() - begin < REPEATED_NANOS) {
-            long bytes = queuedBytes();
-            samples.add(bytes);
-            long now = System.nanoTime();
-            belowNanos = bytes < CEILING_BYTES ? now : belowNanos;
-            excessNanos = Math.max(excessNanos, now - belowNanos);
+        for (long begin = System.nanoTime();
+                System.nanoTime() - begin < REPEATED_NANOS || Collections.max(samples) < MB; ) {
+            assertThat(attacking).isNotDone();
+            samples.add(proxyBytes());
             ask();
         }
+        attacking.cancel(false);
 
-        assertThat(attacking).isNotDone();
         Collections.sort(samples);
-        long peak = samples.get(samples.size() - 1);
         long median = samples.get(samples.size() / 2);
         Figures.tell(
                 attack.toString(),
-                "peak %d MB, median %d MB, above the ceiling for up to %d ms, %d of %d other requests served"
-                        .formatted(peak / 1_000_000, median / 1_000_000, excessNanos / 1_000_000, served, asked));
-        assertThat(peak).as("the attack has reached the application").isGreaterThan(MAX_KERNEL_BYTES / 4);
-        assertThat(peak).isLessThan(MAX_PEAK_BYTES);
-        assertThat(median).isLessThan(CEILING_BYTES);
-        assertThat(excessNanos).isLessThan(MAX_EXCESS_NANOS);
+                "peak %d MB, median %d MB, %d of %d other requests served"
+                        .formatted(Collections.max(samples) / MB, median / MB, served, asked));
         assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
+        assertThat(skips(paused, LARGE)).as("the paused download continues").isTrue();
+        assertThat(balancer.stderr()).noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
+        return median;
     }
 
-    /** To the load balancer this looks like many downloads on a slow line, so only the client's maximum applies. */
-    @ParameterizedTest(name = "by TCP: {0}, after {1} bytes at full speed")
-    @CsvSource({"false,0", "true,0", "false,1000000", "true,1000000"})
-    void aClientThatKeepsReadingSlowlyStaysBelowItsMaximum(boolean raw, int fastBytes) throws Exception {
-        start(192);
-        ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
-        rig.closing((AutoCloseable) attacker::shutdownNow);
-        Future<?> attacking = attacker.scheduleWithFixedDelay(
-                () -> addSlowReaders(raw ? tcpPort : port, fastBytes), 0, 100, TimeUnit.MILLISECONDS);
-
-        long peak = 0;
-        for (long begin = System.nanoTime(); System.nanoTime() - begin < ATTACK_NANOS; ) {
-            peak = Math.max(peak, queuedBytes());
-            ask();
-        }
-
-        assertThat(attacking).isNotDone();
-        Figures.tell(
-                "slow readers",
-                "peak %d MB, %d of %d other requests served".formatted(peak / 1_000_000, served, asked));
-        assertThat(peak).isBetween(MAX_KERNEL_BYTES, MAX_PEAK_BYTES);
-        assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
-    }
-
-    /** Reads a little from each connection, and opens ten more. */
-    private void addSlowReaders(int to, int fastBytes) {
+    /** Reads a little from each connection, and opens ten more that begin at full speed. */
+    private void addSlowReaders(int to) {
         sockets.removeIf(socket -> !skips(socket, SLOW_READ_BYTES));
         try {
             for (int i = 0; i < 10; i++) {
                 Socket socket = connect(to);
                 socket.setReceiveBufferSize(SLOW_READ_BYTES * 2);
                 socket.getOutputStream().write(LARGE_REQUEST);
-                skips(socket, fastBytes);
+                skips(socket, 1_000_000);
             }
         } catch (IOException refused) {
             // The load balancer need not wait for the end of the attack.
@@ -219,6 +256,13 @@ class ZeroWindowIT {
                         http2(2_000).getOutputStream().write(Flood.requests(0, 100, "/late"));
                     }
                 }
+                case NO_WINDOW -> {
+                    for (int i = 0; i < 6; i++) {
+                        http2(0).getOutputStream().write(Flood.requests(0, 128, "/large"));
+                    }
+                }
+                case HTTP1_SLOW_READERS -> addSlowReaders(port);
+                case TCP_SLOW_READERS -> addSlowReaders(tcpPort);
                 case HTTP1 -> stallConnections(port, 150);
                 case HTTP1_AFTER_SMALL_RESPONSES -> stallUsedConnections(150);
                 case TCP -> stallConnections(tcpPort, 150);
@@ -302,27 +346,27 @@ class ZeroWindowIT {
         return socket;
     }
 
-    private void start(long megabytes) throws Exception {
+    private void start(MemoryPlan plan, boolean tunnel) throws Exception {
         Prerequisite.program("ss");
         originPort = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)))
                 .port();
         port = Ports.listen();
         tcpPort = Ports.listen();
         rig.closing((AutoCloseable) this::closeSockets);
-        if (megabytes << 20 == MemoryMode.SHIPPED.bytes) {
-            // The options stay those of a machine, so that only the limits of one client stop the attack.
-            rig.confineNext(MemoryMode.SHIPPED.bytes);
-        }
-        new Site(rig, directory)
-                .balancer(
+        String secret = ClusterSecret.generate().reveal();
+        Site site = new Site(rig, directory);
+        balancer = site.balancer(
                         config -> {
-                            ArrayNode backends =
-                                    config.putObject("load-balancer-config").putArray("static-backends");
-                            backends.addObject()
-                                    .put("name", "web")
-                                    .put("listen-port", port)
-                                    .putArray("addresses")
-                                    .add("127.0.0.1:" + originPort);
+                            ArrayNode backends = config.put("cluster-secret", secret)
+                                    .putObject("load-balancer-config")
+                                    .putArray("static-backends");
+                            if (!tunnel) {
+                                backends.addObject()
+                                        .put("name", "web")
+                                        .put("listen-port", port)
+                                        .putArray("addresses")
+                                        .add("127.0.0.1:" + originPort);
+                            }
                             backends.addObject()
                                     .put("name", "raw")
                                     .put("protocol", "tcp")
@@ -330,8 +374,23 @@ class ZeroWindowIT {
                                     .putArray("addresses")
                                     .add("127.0.0.1:" + originPort);
                         },
-                        Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(megabytes << 20)));
+                        Rig.operatorsJvm(plan))
+                .process();
+        if (tunnel) {
+            Path file = site.backendFile(config -> config.put("cluster-secret", secret));
+            rig.scrimp("backend", "-c", file.toString(), "--tunnel=on", "--app", "web=" + originPort + ",a@" + port)
+                    .jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty()))
+                    .start();
+        }
         Waiting.routed(port, "a", "served");
+    }
+
+    private long proxyBytes() throws IOException, InterruptedException {
+        return queuedBytes("sport = :%d or sport = :%d or dport = :%d".formatted(port, tcpPort, originPort));
+    }
+
+    private long applicationBytes() throws IOException, InterruptedException {
+        return queuedBytes("sport = :" + originPort);
     }
 
     private void ask() {
@@ -341,12 +400,6 @@ class ZeroWindowIT {
         } catch (IOException e) {
             Figures.tell("a failed request", e.toString());
         }
-    }
-
-    /** The memory in the sockets of the load balancer and of the application. */
-    private long queuedBytes() throws IOException, InterruptedException {
-        return queuedBytes(
-                "sport = :%d or sport = :%d or sport = :%d or dport = :%3$d".formatted(port, tcpPort, originPort));
     }
 
     private static long queuedBytes(String filter) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package io.scrimplb.app.files.disk;
 
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.routing.local.server.DiskQueue;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
@@ -17,8 +18,8 @@ import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Creates the temporary files of a process. Together they use at most half of the free disk space. A {@link Quota}
- * divides that space among applications and clients. Thread-safe. All file operations block.
+ * Creates the temporary files of a process. Together they use at most half of the free disk space. See
+ * {@link ResourceTotal} for what happens then. Thread-safe. All file operations block.
  */
 public final class TemporaryFiles {
 
@@ -40,13 +41,15 @@ public final class TemporaryFiles {
         REQUIRED,
 
         /**
-         * The request can proceed without the file. Optional files must leave half of the capacity free for required
-         * files.
+         * The request can proceed without the file. An optional file never displaces another file, and leaves a
+         * quarter of the capacity free for required files.
          */
         OPTIONAL;
 
-        private long partOf(long limit) {
-            return this == REQUIRED ? limit : limit / 2;
+        private boolean take(ResourceTotal total, ResourceTotal.Claim claim, long amount, long capacity) {
+            return this == REQUIRED
+                    ? total.take(claim, amount, capacity)
+                    : total.takeIfFree(claim, amount, capacity / 4 * 3);
         }
     }
 
@@ -61,8 +64,8 @@ public final class TemporaryFiles {
 
     private final Optional<Path> preferred;
     private final long maxBytes;
-    private final Quota bytes = new Quota();
-    private final Quota files = new Quota();
+    private final ResourceTotal bytes = new ResourceTotal();
+    private final ResourceTotal files = new ResourceTotal();
     private final AtomicLong memoryBytes = new AtomicLong();
     private final DiskQueue queue = new DiskQueue("temporary");
 
@@ -102,17 +105,18 @@ public final class TemporaryFiles {
         return bytes.used();
     }
 
-    /** @param client the result of {@code ClientAddresses.clientKey} */
-    public TemporaryFile create(String application, long client, Purpose purpose) throws NoSpaceException {
+    /** Creates a file for a request, which is aborted if the file has to make room for another client. */
+    public TemporaryFile create(LoopCall call, Purpose purpose) throws NoSpaceException {
         Path directory =
                 preferred.filter(Files::isWritable).orElseGet(() -> Path.of(System.getProperty("java.io.tmpdir")));
-        if (!files.take(application, client, 1, purpose.partOf(MAX_FILES))) {
-            throw new NoSpaceException(directory, "the client or the application has too many temporary files");
+        ResourceTotal.Claim slot = new ResourceTotal.Claim(call);
+        if (!purpose.take(files, slot, 1, MAX_FILES)) {
+            throw new NoSpaceException(directory, "there are too many temporary files");
         }
         try {
-            return new TemporaryFile(directory, application, client, purpose);
+            return new TemporaryFile(directory, slot, new ResourceTotal.Claim(call), purpose);
         } catch (IOException e) {
-            files.release(application, client, 1);
+            files.release(slot);
             throw new NoSpaceException(directory, IoErrorText.text(e));
         }
     }
@@ -120,18 +124,19 @@ public final class TemporaryFiles {
     /** A temporary file. It is unlinked when opened, so even a crash does not leave it behind. Not thread-safe. */
     public final class TemporaryFile implements Closeable {
         private final Path directory;
-        private final String application;
-        private final long client;
+        private final ResourceTotal.Claim slot;
+        private final ResourceTotal.Claim space;
         private final Purpose purpose;
         private final FileChannel file;
 
         private long size;
         private boolean closed;
 
-        private TemporaryFile(Path directory, String application, long client, Purpose purpose) throws IOException {
+        private TemporaryFile(Path directory, ResourceTotal.Claim slot, ResourceTotal.Claim space, Purpose purpose)
+                throws IOException {
             this.directory = directory;
-            this.application = application;
-            this.client = client;
+            this.slot = slot;
+            this.space = space;
             this.purpose = purpose;
             this.file = FileChannel.open(
                     directory.resolve("scrimp-" + UUID.randomUUID()),
@@ -143,16 +148,15 @@ public final class TemporaryFiles {
         public void append(ByteBuf data) throws NoSpaceException {
             int length = data.readableBytes();
             long capacity = Math.min(maxBytes, directory.toFile().getUsableSpace() / 2 + bytes.used() / 2);
-            if (!bytes.take(application, client, length, purpose.partOf(capacity))) {
-                throw new NoSpaceException(
-                        directory, "the client or the application has used up its share of the free space");
+            if (!purpose.take(bytes, space, length, capacity)) {
+                throw new NoSpaceException(directory, "temporary files already take half of the free space");
             }
             try {
                 for (int written = 0; written < length; ) {
                     written += data.getBytes(data.readerIndex() + written, file, size + written, length - written);
                 }
             } catch (IOException e) {
-                bytes.release(application, client, length);
+                bytes.giveBack(space, length);
                 throw new NoSpaceException(directory, IoErrorText.text(e));
             }
             size += length;
@@ -178,8 +182,8 @@ public final class TemporaryFiles {
             } catch (IOException ignored) {
                 // Even a failed close releases the file descriptor, and the file's contents are no longer needed.
             }
-            bytes.release(application, client, size);
-            files.release(application, client, 1);
+            bytes.release(space);
+            files.release(slot);
         }
     }
 }

@@ -59,7 +59,6 @@ public final class PhpServer {
     private final AllowedDirs allowed;
     private final DiskQueue disk;
     private final TemporaryFiles temporary;
-    private final WorkerDemand demand;
     private final ApplicationProblem ofConnection;
     private final ApplicationProblem ofUploads;
 
@@ -79,9 +78,7 @@ public final class PhpServer {
             AllowedDirs allowed,
             BooleanSupplier held,
             DiskQueue disk,
-            TemporaryFiles temporary,
-            WorkerDemand demand) {
-        this.demand = demand;
+            TemporaryFiles temporary) {
         this.application = application;
         this.address = address;
         this.allowed = allowed;
@@ -123,12 +120,8 @@ public final class PhpServer {
         }
     }
 
-    WorkerDemand demand() {
-        return demand;
-    }
-
     Spool newSpool(LoopCall call, TemporaryFiles.Purpose purpose) {
-        return new Spool(call, temporary, application, purpose);
+        return new Spool(call, temporary, purpose);
     }
 
     void refuseLargeBody(LoopCall call) {

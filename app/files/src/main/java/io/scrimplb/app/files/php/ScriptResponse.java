@@ -1,7 +1,6 @@
 package io.scrimplb.app.files.php;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.util.concurrent.Promise;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.proxy.exchange.LoopCall;
@@ -11,8 +10,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Turns the output of a script into the response. Output is passed on as soon as the client can take it, so streaming
@@ -40,7 +37,6 @@ final class ScriptResponse {
     private final InternalRedirect redirect;
     private final Spool body;
     private final Runnable progress;
-    private final Promise<Boolean> served;
     private final CgiHead head = new CgiHead();
 
     private Output output = Output.OPEN;
@@ -48,16 +44,12 @@ final class ScriptResponse {
     private boolean headSent;
     private boolean redirected;
 
-    /** Aborts the response if the script has to wait for too long. Null while the script is not waiting. */
-    private @Nullable Future<?> blockedTimer;
-
     /** @param progress signals that {@link #deliver} should be invoked again. It runs through {@code call.execute} */
     ScriptResponse(PhpServer php, LoopCall call, InternalRedirect redirect, Runnable progress) {
         this.php = php;
         this.call = call;
         this.redirect = redirect;
         this.progress = progress;
-        this.served = php.demand().addRequest(call.eventLoop());
         this.body = php.newSpool(call, TemporaryFiles.Purpose.OPTIONAL);
         body.setListener(progress);
     }
@@ -67,7 +59,6 @@ final class ScriptResponse {
      * unread in {@code content}.
      */
     void add(ByteBuf content) {
-        served.trySuccess(true);
         if (output == Output.OPEN && !head.isComplete()) {
             readHead(content);
         }
@@ -150,7 +141,6 @@ final class ScriptResponse {
         try {
             if (headSent) {
                 deliverBody();
-                watchBlockedScript();
             }
         } catch (IOException e) {
             php.log("cannot read a response from its temporary file (" + IoErrorText.text(e) + ")");
@@ -190,7 +180,6 @@ final class ScriptResponse {
                 break;
             }
             call.write(piece);
-            cancelTimer();
         }
         if (call.isClosed()) {
             return;
@@ -209,25 +198,8 @@ final class ScriptResponse {
         }
     }
 
-    private void watchBlockedScript() {
-        if (!isFull()) {
-            cancelTimer();
-        } else if (blockedTimer == null) {
-            blockedTimer = php.demand().abortWhenNeeded(call);
-        }
-    }
-
-    private void cancelTimer() {
-        if (blockedTimer != null) {
-            blockedTimer.cancel(false);
-            blockedTimer = null;
-        }
-    }
-
     /** Discards the spooled output after the call has closed. */
     void close() {
-        served.trySuccess(false);
-        cancelTimer();
         body.close();
         if (output == Output.OPEN) {
             output = Output.FAILED;

@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.proxy.exchange.LoopCall;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
@@ -37,7 +36,6 @@ final class Spool {
 
     private final LoopCall call;
     private final TemporaryFiles temporary;
-    private final String application;
     private final TemporaryFiles.Purpose purpose;
 
     private Runnable listener = () -> {};
@@ -70,10 +68,9 @@ final class Spool {
     private @Nullable IOException readFailure;
     private boolean closed;
 
-    Spool(LoopCall call, TemporaryFiles temporary, String application, TemporaryFiles.Purpose purpose) {
+    Spool(LoopCall call, TemporaryFiles temporary, TemporaryFiles.Purpose purpose) {
         this.call = call;
         this.temporary = temporary;
-        this.application = application;
         this.purpose = purpose;
     }
 
@@ -144,10 +141,9 @@ final class Spool {
         }
         ByteBuf data = tail;
         tail = Unpooled.EMPTY_BUFFER;
-        long client = ClientAddresses.clientKey(call.request().client());
         Callable<Long> write = () -> {
             if (file == null) {
-                file = temporary.create(application, client, purpose);
+                file = temporary.create(call, purpose);
             }
             file.append(data);
             return file.size();

@@ -2,6 +2,7 @@ package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
@@ -29,7 +30,7 @@ final class DirectoryListing implements Body {
     private final int count;
     private int next;
 
-    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client)
+    private DirectoryListing(Entry directory, DocumentRoot root, Resolver resolver, Site site, LoopCall call)
             throws IOException {
         this.path = directory.path();
         this.root = root;
@@ -37,12 +38,12 @@ final class DirectoryListing implements Body {
         List<String> sorted = root.names(directory, MAX_NAMES + 1);
         Collections.sort(sorted);
         this.count = sorted.size();
-        this.names = new NameQueue(sorted, site.temporary(), site.application(), client);
+        this.names = new NameQueue(sorted, site.temporary(), call);
     }
 
-    static Response of(Entry directory, DocumentRoot root, Resolver resolver, Site site, long client)
+    static Response of(Entry directory, DocumentRoot root, Resolver resolver, Site site, LoopCall call)
             throws IOException {
-        DirectoryListing listing = new DirectoryListing(directory, root, resolver, site, client);
+        DirectoryListing listing = new DirectoryListing(directory, root, resolver, site, call);
         ByteBuf start = listing.read();
         List<HttpHeader> headers = List.of(new HttpHeader("Content-Type", "text/html; charset=utf-8"));
         return listing.hasMore()

@@ -78,7 +78,7 @@ final class FileRequest {
     }
 
     private boolean reserve(ResponseLimits.Kind kind) {
-        return site.limits().reserve(kind, site.application(), call);
+        return site.limits().reserve(kind, call);
     }
 
     private void submit(FileCache.@Nullable Lookup lookup, DiskWork work) {
@@ -172,7 +172,7 @@ final class FileRequest {
             DiskQueue.Ticket ticket = site.disk()
                     .resume(
                             call,
-                            () -> sending(DirectoryListing.of(directory, root, resolver, site, client)),
+                            () -> sending(DirectoryListing.of(directory, root, resolver, site, call)),
                             Runnable::run,
                             this::fail);
             call.onClose(ticket::cancel);

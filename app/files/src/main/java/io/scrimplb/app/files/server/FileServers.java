@@ -3,7 +3,6 @@ package io.scrimplb.app.files.server;
 import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
-import io.scrimplb.app.files.php.WorkerDemand;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
@@ -29,7 +28,6 @@ public final class FileServers implements DirectoryServers {
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
     private final ResponseLimits limits = new ResponseLimits();
-    private final WorkerDemand demand = new WorkerDemand();
 
     /** @param state the directory for temporary files; empty to use the system's temporary directory */
     public FileServers(Optional<Path> state) {
@@ -41,8 +39,7 @@ public final class FileServers implements DirectoryServers {
         DiskQueue disk = new DiskQueue(application);
         Optional<PhpServer> php = directory
                 .php()
-                .map(address ->
-                        new PhpServer(application, address, directory.allowed(), held, disk, temporary, demand));
+                .map(address -> new PhpServer(application, address, directory.allowed(), held, disk, temporary));
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
         Site site = new Site(

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufOutputStream;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.disk.TemporaryFiles.TemporaryFile;
+import io.scrimplb.proxy.exchange.LoopCall;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -32,13 +33,13 @@ final class NameQueue {
     private @Nullable TemporaryFile file;
     private @Nullable DataInputStream stored;
 
-    NameQueue(List<String> names, TemporaryFiles temporary, String application, long client) {
+    NameQueue(List<String> names, TemporaryFiles temporary, LoopCall call) {
         long bytes = names.stream()
                 .mapToLong(name -> NAME_OVERHEAD_BYTES + name.length())
                 .sum();
         if (bytes > MAX_MEMORY_BYTES) {
             try {
-                file = temporary.create(application, client, TemporaryFiles.Purpose.OPTIONAL);
+                file = temporary.create(call, TemporaryFiles.Purpose.OPTIONAL);
                 stored = store(names, file);
             } catch (IOException noSpace) {
                 close();

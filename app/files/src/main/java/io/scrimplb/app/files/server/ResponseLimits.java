@@ -1,16 +1,14 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.files.disk.Quota;
+import io.scrimplb.app.files.disk.ResourceTotal;
 import io.scrimplb.proxy.exchange.LoopCall;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.FileLimit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Limits how many expensive responses, such as large downloads, a process sends at the same time. Each kind of response
- * has its own limit. A single client may use up to a third of that limit, and a single application almost half; see
- * {@link Quota}. Thread-safe.
+ * has its own {@link ResourceTotal}. Thread-safe.
  */
 final class ResponseLimits {
     enum Kind {
@@ -34,19 +32,19 @@ final class ResponseLimits {
         }
     }
 
-    private final Map<Kind, Quota> quotas = new ConcurrentHashMap<>();
+    private final Map<Kind, ResourceTotal> totals = new ConcurrentHashMap<>();
 
     /**
-     * Reserves capacity for a response until {@code call} closes. Returns false if the limit has been reached or the
+     * Reserves capacity for a response until {@code call} closes. Returns false if no room can be made, or the
      * call has already closed.
      */
-    boolean reserve(Kind kind, String application, LoopCall call) {
-        Quota quota = quotas.computeIfAbsent(kind, key -> new Quota());
-        long client = ClientAddresses.clientKey(call.request().client());
-        if (call.isClosed() || !quota.take(application, client, 1, kind.capacity)) {
+    boolean reserve(Kind kind, LoopCall call) {
+        ResourceTotal total = totals.computeIfAbsent(kind, key -> new ResourceTotal());
+        ResourceTotal.Claim claim = new ResourceTotal.Claim(call);
+        if (call.isClosed() || !total.take(claim, 1, kind.capacity)) {
             return false;
         }
-        call.onClose(() -> quota.release(application, client, 1));
+        call.onClose(() -> total.release(claim));
         return true;
     }
 }

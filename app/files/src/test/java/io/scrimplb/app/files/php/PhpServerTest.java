@@ -2,7 +2,6 @@ package io.scrimplb.app.files.php;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.AllowedDirs;
@@ -29,7 +28,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +50,6 @@ final class PhpServerTest {
     Path directory;
 
     private final ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults());
-    private Duration maxBlocked = Duration.ofHours(1);
     private ServerSocket php;
     private TemporaryFiles temporary;
     private int port;
@@ -61,13 +58,7 @@ final class PhpServerTest {
         php = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         temporary = new TemporaryFiles(Optional.of(directory), quotaBytes);
         PhpServer server = new PhpServer(
-                "site",
-                php.getLocalSocketAddress(),
-                AllowedDirs.ANY,
-                () -> false,
-                new DiskQueue("site"),
-                temporary,
-                new WorkerDemand(maxBlocked));
+                "site", php.getLocalSocketAddress(), AllowedDirs.ANY, () -> false, new DiskQueue("site"), temporary);
         Responder responder = given -> {
             LoopCall call = (LoopCall) given;
             String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
@@ -152,41 +143,22 @@ final class PhpServerTest {
     }
 
     @Test
-    void aScriptWaitsOnceTheShareOfItsClientIsUsedUpAndUploadsStillWork() throws Exception {
+    void aScriptWaitsOnceTheSpaceIsUsedUpAndUploadsStillWork() throws Exception {
         start(6 * MIB);
         try (RawHttp client = begin("GET /");
                 ScriptRun run = new ScriptRun(php)) {
             CompletableFuture<?> script = printLargeResponse(run);
-            await().until(() -> temporary.usedBytes() > MIB / 2);
+            await().until(() -> temporary.usedBytes() > 4 * MIB);
             assertUploadArrives("127.0.0.1", MIB / 2);
             assertThat(script).isNotDone();
-            await().until(() -> temporary.usedBytes() <= MIB);
+            await().until(() -> temporary.usedBytes() <= 9 * MIB / 2);
 
             readLargeResponse(client);
         }
     }
 
     @Test
-    void aClientThatReadsNothingLosesItsWorkerToAWaitingRequest() throws Exception {
-        maxBlocked = Duration.ofMillis(100);
-        start(0);
-        try (RawHttp client = begin("GET /");
-                ScriptRun run = new ScriptRun(php)) {
-            CompletableFuture<?> script = printLargeResponse(run);
-
-            try (RawHttp next = begin("GET /");
-                    ScriptRun waiting = new ScriptRun(php)) {
-                await().until(script::isCompletedExceptionally);
-                waiting.finish("\n");
-                assertThat(next.reply().status()).isEqualTo(200);
-            }
-            assertThatThrownBy(client::reply).isInstanceOf(IOException.class);
-        }
-    }
-
-    @Test
-    void aSlowClientKeepsAWorkerThatNoOtherRequestNeeds() throws Exception {
-        maxBlocked = Duration.ZERO;
+    void aResponseNeedsNoDisk() throws Exception {
         start(0);
         try (RawHttp client = begin("GET /");
                 ScriptRun run = new ScriptRun(php)) {
@@ -251,15 +223,35 @@ final class PhpServerTest {
     }
 
     @Test
-    void onlyTheNetworkThatHasUsedUpItsShareGets507() throws IOException {
+    void oneNetworkMayUseAllTheSpaceUntilAnotherNeedsIt() throws IOException {
         start(6 * MIB);
-        try (RawHttp unfinished = upload("2001:db8:1::1", 4 * MIB, 2 * MIB)) {
-            await().until(() -> temporary.usedBytes() >= 2 * MIB - Spool.MEMORY_BYTES);
+        try (RawHttp unfinished = upload("2001:db8:1::1", 8 * MIB, 6 * MIB)) {
+            await().until(() -> temporary.usedBytes() >= 6 * MIB - Spool.MEMORY_BYTES);
             try (RawHttp neighbour = upload("2001:db8:1::2", MIB, Spool.MEMORY_BYTES + 1)) {
                 assertThat(neighbour.reply().status()).isEqualTo(507);
             }
+
             assertUploadArrives("2001:db8:2::1", MIB / 2);
-            unfinished.send("x");
+
+            assertThat(unfinished.reply().status()).isEqualTo(503);
+        }
+    }
+
+    @Test
+    void fiveScriptsOfOneSlowClientFinishWhileThereIsSpace() throws Exception {
+        start(200 * MIB);
+        List<RawHttp> clients = new ArrayList<>();
+        try {
+            for (int i = 0; i < 5; i++) {
+                clients.add(begin("GET /"));
+                try (ScriptRun run = new ScriptRun(php)) {
+                    assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
+                }
+            }
+        } finally {
+            for (RawHttp client : clients) {
+                client.close();
+            }
         }
     }
 

@@ -236,7 +236,7 @@ final class FileServerTest {
         int port = site.serve();
         List<Socket> stalled = new ArrayList<>();
         try {
-            for (int i = 0; i < ResponseLimits.Kind.MULTIPART.capacity / 3; i++) {
+            for (int i = 0; i < ResponseLimits.Kind.MULTIPART.capacity; i++) {
                 Socket client = new Socket("127.0.0.1", port);
                 stalled.add(client);
                 client.getOutputStream()

@@ -3,6 +3,7 @@ package io.scrimplb.app.files.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.routing.local.server.StubCall;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,7 +21,7 @@ class NameQueueTest {
                 IntStream.range(0, 10_000).mapToObj(i -> "résumé " + i).toList();
         TemporaryFiles temporary = new TemporaryFiles(Optional.of(directory), full ? 500_000 : Long.MAX_VALUE);
 
-        NameQueue queue = new NameQueue(names, temporary, "site", 1);
+        NameQueue queue = new NameQueue(names, temporary, new StubCall("192.0.2.1").call());
 
         assertThat(queue.heldBytes() > NameQueue.MAX_MEMORY_BYTES).isEqualTo(full);
         for (String name : names) {

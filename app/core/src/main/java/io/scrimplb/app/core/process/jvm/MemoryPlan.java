@@ -22,7 +22,7 @@ import java.util.OptionalLong;
  * @param youngBytes the size of the young generation, or 0 for a fifth of the heap. All of it becomes resident, even
  *     under light load
  * @param optimizing whether the JVM may use its optimizing compiler
- * @param socketBytes the budget for data that is stuck in the kernel's socket buffers, or 0 outside a container
+ * @param socketBytes the budget for the socket buffers of stalled transfers, or 0 outside a container
  * @param reserveBytes the part of the heap that routing data may use, but connections may not
  */
 public record MemoryPlan(
@@ -103,6 +103,9 @@ public record MemoryPlan(
 
     /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
+
+    /** The smallest socket budget. It holds the stalled responses of one full HTTP/2 connection. */
+    private static final long MIN_SOCKET_BYTES = 18 * MB;
 
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;
@@ -191,11 +194,11 @@ public record MemoryPlan(
     }
 
     /**
-     * Returns the socket budget that fits into the spare memory of a control group. The budget counts only data that is
-     * stuck, so a third of the spare memory is kept for data in transit and for the kernel's overhead.
+     * Returns the socket budget that fits into the spare memory of a control group. The budget counts only stalled
+     * transfers, so a third of the spare memory is kept for data in transit and for the kernel's overhead.
      */
     private static long socketBudget(long spareBytes) {
-        return Math.max(MemoryBudget.CLIENT_SHARE_BYTES, wholeMegabytes(spareBytes * 2 / 3));
+        return Math.max(MIN_SOCKET_BYTES, wholeMegabytes(spareBytes * 2 / 3));
     }
 
     private MemoryPlan withSockets(long bytes) {

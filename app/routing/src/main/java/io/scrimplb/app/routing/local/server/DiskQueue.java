@@ -11,6 +11,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -50,8 +52,6 @@ public final class DiskQueue implements Executor {
      * by the requests that wait for these tasks.
      */
     static final int MAX_WAITING = 4096;
-
-    static final int MAX_WAITING_PER_CLIENT = MAX_WAITING / 4;
 
     /**
      * Maximum number of task results that are waiting for an event loop to pick them up. The limit is needed because
@@ -194,12 +194,28 @@ public final class DiskQueue implements Executor {
         if (stalledThreads() == maxThreads) {
             return STALLED;
         }
-        Queue<Runnable> own = waiting.get(client);
-        if (limited && (waitingCount >= MAX_WAITING || (own != null && own.size() >= MAX_WAITING_PER_CLIENT))) {
+        if (limited && waitingCount >= MAX_WAITING && !makeRoomFor(client)) {
             return BUSY;
         }
         add(client, task);
         return null;
+    }
+
+    /** Refuses a new request of the client with the most waiting tasks, if that client has more than this one would. */
+    private synchronized boolean makeRoomFor(long client) {
+        Queue<Runnable> own = waiting.get(client);
+        Queue<Runnable> longest = Collections.max(waiting.values(), Comparator.comparingInt(Queue::size));
+        if (longest.size() <= 1 + (own == null ? 0 : own.size())) {
+            return false;
+        }
+        for (Runnable candidate : longest) {
+            if (candidate instanceof Task<?> task && task.limited) {
+                remove(task.client, task);
+                task.fail(new UnavailableException(BUSY));
+                return true;
+            }
+        }
+        return false;
     }
 
     private synchronized void add(long client, Runnable task) {
@@ -285,6 +301,7 @@ public final class DiskQueue implements Executor {
         private final Consumer<T> done;
         private final Consumer<IOException> failed;
         private final Future<?> timer;
+        private boolean limited;
         private boolean holdsSlot;
 
         Task(LoopCall call, Callable<T> work, Consumer<T> done, Consumer<IOException> failed) {
@@ -297,6 +314,7 @@ public final class DiskQueue implements Executor {
         }
 
         Ticket enqueue(boolean limited) {
+            this.limited = limited;
             LocalReply refusal = offer(client, this, limited);
             if (refusal != null) {
                 fail(new UnavailableException(refusal));
