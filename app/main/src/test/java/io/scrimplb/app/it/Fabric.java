@@ -218,6 +218,15 @@ final class Fabric implements AutoCloseable {
         ip("-n", name(host), "rule", "add", "priority", "100", "ipproto", "tcp", "sport", "" + port, "blackhole");
     }
 
+    /** Limits the rate at which a host receives, for example to {@code 20mbit}. */
+    void limitDownloads(String host, String rate) throws IOException, InterruptedException {
+        output(
+                "sw",
+                "tc qdisc add dev %s root tbf rate %s burst 64k latency 100ms"
+                        .formatted(host, rate)
+                        .split(" "));
+    }
+
     void unplug(String host) throws IOException, InterruptedException {
         ip("-n", name(host), "link", "set", "eth0", "down");
     }

@@ -104,8 +104,8 @@ public record MemoryPlan(
     /** The minimum for buffers outside the small mode. It holds the windows of a few fast transfers on long lines. */
     private static final long LONG_LINE_BUFFER_BYTES = 40 * MB;
 
-    /** The smallest socket budget. It holds the stalled responses of one full HTTP/2 connection. */
-    private static final long MIN_SOCKET_BYTES = 18 * MB;
+    /** The smallest socket budget. It holds 64 stalled downloads. */
+    private static final long MIN_SOCKET_BYTES = 12 * MB;
 
     /** Resident memory of the native QUIC library and the HTTP/3 classes. */
     private static final long HTTP3_BYTES = 8 * MB;

@@ -1,0 +1,177 @@
+// The application and the visitors of HonestTrafficIT.
+//
+//   node honest-traffic.mjs application
+//   node honest-traffic.mjs VISIT ADDRESS HTTP-PORT HTTPS-PORT SITE
+//
+// A visit prints what it has measured, and fails if the proxy has delayed, altered or refused its traffic.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import http from 'node:http';
+import http2 from 'node:http2';
+import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+
+const [role, address, httpPort, httpsPort, site] = process.argv.slice(2);
+const times = (count, action) => Array.from({ length: count }, (_, i) => action(i));
+
+const PICTURE_BYTES = 1_500_000;
+const VIDEO_BYTES = 24_000_000;
+const RADIO_BYTES_PER_SECOND = 16_000;
+const FEW_SECONDS = 10;
+const GROUPS = times(201, i => `department-${i}-of-the-company`).join();
+
+const GALLERY = `<!doctype html>${times(100, i => `<img width=9 height=9 src="/picture?${i}">`).join('')}<script>
+  const small = new Promise(go => setTimeout(go, 3000)).then(async () => {
+    const start = performance.now();
+    await Promise.all([...'12345678'].map(async i => (await fetch('/echo?' + i)).json()));
+    return (performance.now() - start) / 1000;
+  });
+  onload = async () => console.log('gallery', [...document.images].filter(image => image.naturalWidth).length,
+    await small, performance.getEntriesByType('resource').pop().nextHopProtocol);
+</script>`;
+
+async function application() {
+  const zeros = Buffer.alloc(VIDEO_BYTES);
+  // A GIF of one pixel, followed by padding.
+  const pixel = Buffer.from('R0lGODlhAQABAIAAAAAAAP///ywAAAAAAQABAAACAkQBADs=', 'base64');
+  const picture = Buffer.concat([pixel], PICTURE_BYTES);
+  const answer = async (request, response) => {
+    const [, kind, amount] = request.url.split(/[/?]/);
+    const arrived = Date.now();
+    if (kind === 'gallery') return response.setHeader('Content-Type', 'text/html').end(GALLERY);
+    if (kind === 'picture') return response.setHeader('Content-Type', 'image/gif').end(picture);
+    if (kind === 'bytes') return response.end(zeros.subarray(0, Number(amount)));
+    if (kind === 'auth') return response.setHeader('Remote-Groups', GROUPS).end();
+    if (kind === 'wait') await delay(Number(amount));
+    response.end(JSON.stringify({ url: request.url, headers: request.headers, arrived }));
+  };
+  for (const [port, host] of [[3000, '127.0.0.1'], [3001, '127.0.0.1'], [3006, '::1']]) {
+    await once(http.createServer({ keepAliveTimeout: 0 }, answer).listen(port, host), 'listening');
+  }
+  console.log('listening');
+}
+
+async function get(path, headers = {}) {
+  const request = http.get({ host: address, port: httpPort, path, agent: false, headers: { host: site, ...headers } });
+  const [response] = await once(request, 'response');
+  assert.equal(response.statusCode, 200);
+  return response;
+}
+
+/** Opens an HTTP/2 connection with the windows of Chromium, and returns its equivalent of get(). */
+async function connect() {
+  const options = { servername: site, rejectUnauthorized: false, settings: { initialWindowSize: 6 << 20 } };
+  const session = http2.connect(`https://${address}:${httpsPort}`, options);
+  await once(session, 'connect');
+  session.setLocalWindowSize(15 << 20);
+  return async path => {
+    const stream = session.request({ ':path': path, ':authority': site });
+    assert.equal((await once(stream, 'response'))[0][':status'], 200);
+    return stream;
+  };
+}
+
+async function read(response, expectedBytes, bytesPerSecond) {
+  let bytes = 0;
+  for await (const piece of await response) {
+    bytes += piece.length;
+    if (bytesPerSecond) await delay((1000 * piece.length) / bytesPerSecond);
+  }
+  assert.equal(bytes, expectedBytes);
+}
+
+async function promptly(action) {
+  const start = Date.now();
+  await action();
+  const seconds = (Date.now() - start) / 1000;
+  console.log(`answered after ${seconds} s`);
+  assert.ok(seconds < FEW_SECONDS);
+}
+
+async function browse(expectedProtocol, ...flags) {
+  const chromium = spawn('chromium', [
+    '--headless=new', '--no-sandbox', '--disable-gpu', '--disable-dev-shm-usage', '--no-proxy-server',
+    '--enable-logging=stderr', '--remote-debugging-port=0', `--user-data-dir=${mkdtempSync('chromium-')}`,
+    `--ignore-certificate-errors-spki-list=${process.env.KEY_HASH}`, `--host-resolver-rules=MAP ${site} ${address}`,
+    ...flags, `https://${site}:${httpsPort}/gallery`,
+  ]);
+  for await (const line of createInterface(chromium.stderr)) {
+    const [, pictures, seconds, protocol] = line.match(/"gallery (\d+) (\S+) (\w*)"/) ?? [];
+    if (pictures) {
+      chromium.kill();
+      await once(chromium, 'exit');
+      console.log(`${pictures} pictures, small requests answered after ${Number(seconds).toFixed(1)} s`);
+      assert.deepEqual([pictures, protocol], ['100', expectedProtocol]);
+      return assert.ok(seconds < FEW_SECONDS);
+    }
+  }
+  assert.fail('Chromium has exited');
+}
+
+const visits = {
+  async gallery() {
+    const request = await connect();
+    const pictures = Promise.all(times(100, () => read(request('/picture'), PICTURE_BYTES)));
+    await delay(3000);
+    await promptly(() => Promise.all(times(8, () => read(request('/bytes/2000'), 2000))));
+    await pictures;
+  },
+  chromium: () => browse('h2', '--disable-quic'),
+  chromiumHttp3: () => browse('h3', `--origin-to-force-quic-on=${site}:${httpsPort}`),
+  async outage() {
+    const request = await connect();
+    const pictures = Promise.all(times(30, () => read(request('/picture'), PICTURE_BYTES)));
+    await delay(3000);
+    execFileSync('nft', ['add table cut; add chain cut in { type filter hook input priority 0; policy drop; }']);
+    await delay(8000);
+    execFileSync('nft', ['delete table cut']);
+    await pictures;
+  },
+  async burst() {
+    const request = await connect();
+    const arrivals = await Promise.all(times(100, async () => (await json(await request('/wait/600'))).arrived));
+    const spread = Math.max(...arrivals) - Math.min(...arrivals);
+    console.log(`all started within ${spread} ms`);
+    assert.ok(spread < 600);
+  },
+  async listeners() {
+    const listening = Promise.all(times(30, () => read(get('/picture'), PICTURE_BYTES, RADIO_BYTES_PER_SECOND)));
+    while (!(await Promise.race([listening, delay(1000)]))) {
+      await json(await get('/echo', { host: 'rules.test' }));
+    }
+  },
+  async pause() {
+    const download = await get(`/bytes/${VIDEO_BYTES}`);
+    for (let i = 0; i < 4; i++) await json(await get('/wait/25000'));
+    await read(download, VIDEO_BYTES);
+  },
+  async php() {
+    for (const download of await Promise.all(times(5, () => get('/large.php')))) read(download, 200e6, 500_000);
+    await delay(10_000);
+    await promptly(() => read(get('/small.php', { host: 'neighbour.test' }), 5));
+  },
+  async path() {
+    const path = '/img/https://example.com/a.jpg';
+    assert.equal((await json(await get(path))).url, path);
+  },
+  async port() {
+    const { headers } = await json(await get('/echo', { 'x-forwarded-proto': 'https' }));
+    assert.deepEqual([headers['x-forwarded-proto'], headers['x-forwarded-port'] ?? '443'], ['https', '443']);
+  },
+  request: () => get('/echo'),
+  lateAnswer: () => get('/wait/90000'),
+  async groups() {
+    const request = await connect();
+    assert.equal((await json(await request('/echo'))).headers['remote-groups'], GROUPS);
+  },
+};
+
+if (role === 'application') {
+  await application();
+} else {
+  await visits[role]();
+  process.exit();
+}
