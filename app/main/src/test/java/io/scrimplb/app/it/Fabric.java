@@ -198,7 +198,7 @@ final class Fabric implements AutoCloseable {
         }
         String wire = taps
                 ? "dpipe vde_plug tap://near = wirefilter -d " + millis + " = vde_plug tap://far"
-                : Rig.find("python3", "python3") + " src/test/resources/delay.py near-wire far-wire " + millis;
+                : Rig.find("python3", "python3") + " main/src/test/resources/delay.py near-wire far-wire " + millis;
         List<String> command = new ArrayList<>(on("sw"));
         command.addAll(List.of(wire.split(" ")));
         rig.installed("env", "coreutils", Path.of("."), Map.of(), command.toArray(String[]::new));
