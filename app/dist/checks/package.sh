@@ -17,7 +17,6 @@ check_package() {
   check_admin_address
   check_reload
   check_upgrade
-  check_former_flags
   check_crash_and_stop
   check_second_machine
   check_lost_state
@@ -218,32 +217,6 @@ check_upgrade() {
   same "the answer after this upgrade" Hello "$(get "$site/")"
   echo "$edited" >"$(config scrimp.json)"
   say "an upgrade keeps the edited file; if that is wrong, the old processes go on"
-}
-
-start_time() { on server cut -d ' ' -f 22 "/proc/$(property "$1" MainPID)/stat"; }
-
-# An earlier package kept the flags of the services in files of their own.
-check_former_flags() {
-  local output application
-  application=$(cat "$(config apps.d/hello.scrimp.json)")
-  echo 'ARGUMENTS=--app=hello=9 --app=former=8081@8701 --app=elsewhere=/usr/share/doc/scrimplb@8704' >"$(config arguments.lb)"
-  echo 'ARGUMENTS=--app=hello=9@8703 --app=behind=8081@8702 --docker=traefik' >"$(config arguments.backend)"
-  on server rm /run/scrimplb-backend.only-containers
-  start_load internet "$site/"
-  output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the upgrade: $output"
-  await "the former flag of the load balancer" prints Hello get "$site:8701/"
-  await "the former flag of the backend" prints Hello get "$site:8702/"
-  await "the former flag for a directory outside allowed-dirs" get "$site:8704/README.md"
-  end_load "an upgrade that converts flags"
-  (($(start_time scrimplb) < $(start_time scrimplb-backend))) \
-    || fail "the backend has restarted while the earlier load balancer needed its tunnel"
-  same "files in /etc/scrimplb" "apps.d apps.d/former.yaml apps.d/hello.scrimp.json scrimp.json" \
-    "$(on server find /etc/scrimplb -mindepth 1 -printf '%P\n' | sort | xargs)"
-  same "the file that had taken the place of a flag" "$application" "$(cat "$(config apps.d/hello.scrimp.json)")"
-  same "the port of the flag that it had replaced" "" "$(on server ss -Hltn 'sport = 8703')"
-  has "the converted setting" "backend-config.docker.labels = [traefik]" "$(on server scrimp config show)"
-  quietly on server sh -c 'scrimp remove former && scrimp remove elsewhere && scrimp remove behind && scrimp backend --no-docker'
-  check_owners server
 }
 
 is_closed() { [[ -z $(on server ss -Hltn 'sport = 80') ]]; }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.lists.ExternalLists;
+import io.scrimplb.app.core.config.AddedDirs;
 import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.process.Worker;
@@ -63,8 +64,9 @@ final class ListFeature implements Feature, BalancerExtension {
                 },
                 InetAddress::getAllByName,
                 balancer.state().below("lists"),
-                AllowedDirs.unrestricted(
-                        balancer.config().loaded().config().backend().allowedDirs()),
+                () -> AllowedDirs.unrestricted(
+                                balancer.config().loaded().config().backend().allowedDirs())
+                        .with(new AddedDirs(balancer.files().path("")).read()),
                 MemoryPlan.applicationHeapBytes() / 2,
                 heapBytes -> {
                     balancer.proxy().memory().reserveForLists(heapBytes);

@@ -38,6 +38,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,7 +108,7 @@ public final class ExternalLists implements AutoCloseable {
     private final Executor loaders;
     private final HostLookup lookup;
     private final StateDirectory saved;
-    private final AllowedDirs allowedDirs;
+    private final Supplier<AllowedDirs> allowedDirs;
     private final long heapBytes;
     private final LongConsumer changed;
     private final Map<Name, WatchedList> lists = new LinkedHashMap<>();
@@ -130,7 +131,7 @@ public final class ExternalLists implements AutoCloseable {
             Executor loaders,
             HostLookup lookup,
             StateDirectory saved,
-            AllowedDirs allowedDirs,
+            Supplier<AllowedDirs> allowedDirs,
             long heapBytes,
             LongConsumer changed) {
         this.timer = timer;
@@ -494,7 +495,7 @@ public final class ExternalLists implements AutoCloseable {
 
         private ListFile.Checked check(Path named) throws IOException {
             try {
-                return reader.read(() -> ListFile.check(named, allowedDirs));
+                return reader.read(() -> ListFile.check(named, allowedDirs.get()));
             } catch (IOException e) {
                 polled.reset();
                 stableNanos = timer.nanoTime();

@@ -67,7 +67,7 @@ class ExternalListsTest {
                 this::start,
                 this::resolve,
                 new StateDirectory(directory.resolve("state")),
-                AllowedDirs.unrestricted(List.of(directory)),
+                () -> AllowedDirs.unrestricted(List.of(directory)),
                 HEAP_BYTES,
                 bytes -> {
                     reserved = bytes;

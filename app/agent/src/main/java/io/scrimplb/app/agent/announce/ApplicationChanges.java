@@ -38,6 +38,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,7 +75,7 @@ public final class ApplicationChanges implements MembershipEvents {
      *
      * @param name the application name given by the user. The file may also define other applications
      * @param before the current file, which is empty for a new application
-     * @param after the file to write. It may be in the state directory even if {@code before} is not
+     * @param after the file to write
      * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
      *     destination set earlier by {@code scrimp deploy}
      */
@@ -189,7 +190,7 @@ public final class ApplicationChanges implements MembershipEvents {
         if (elsewhere.isPresent()) {
             throw new RefusedException(whereToChange(elsewhere.get()));
         }
-        return files.directories().find(name);
+        return files.find(name);
     }
 
     /**
@@ -235,16 +236,13 @@ public final class ApplicationChanges implements MembershipEvents {
         boolean setsTarget = !flag.target().isEmpty();
         try {
             if (present.isEmpty()) {
-                ApplicationFile created = files.directories().create(flag, settings);
+                ApplicationFile created =
+                        files.create(name).with(flag, settings).withMissingDirsAllowed();
                 return checked(new Change(name, created.deleted(), created, setsTarget));
             }
             ApplicationFile before = valid(present.get(), name);
-            ApplicationFile after = before.with(flag, settings);
-            // Moving the definition to the state directory exempts its paths from allowed-dirs. Do not grant this
-            // exemption to paths left over from the old file, which a less trusted user may have written.
-            boolean mayMove = before.endpoints(name).stream().noneMatch(one -> keepsPath(one, flag));
-            return checked(new Change(
-                    name, before, mayMove ? files.directories().privateIfNecessary(after, name) : after, setsTarget));
+            // The file was valid, so any path outside allowed-dirs comes from the caller.
+            return checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
         } catch (IOException e) {
             throw new RefusedException(IoErrorText.text(e));
         } catch (UneditableException e) {
@@ -253,24 +251,15 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Returns whether the edited definition will still use a directory or Unix socket from the old one. For example, a
-     * PHP site keeps its php-fpm socket when it moves to a new directory.
-     */
-    private static boolean keepsPath(ApplicationDefinition endpoint, ApplicationFlag flag) {
-        return endpoint.local()
-                .filter(target -> flag.target().isEmpty()
-                        || (target instanceof LocalTarget.Directory directory
-                                && directory.php().isPresent()))
-                .isPresent();
-    }
-
-    /**
      * Prepares a change that replaces the text of an application's file.
      *
      * @throws IllegalArgumentException if the text is invalid; the message has one line per error
      */
     public Change plan(String name, ApplicationFile before, String text) {
-        return checked(new Change(name, before, before.withText(text), false));
+        ApplicationFile after = before.withText(text);
+        // An invalid file may hold paths that a less trusted user has written, and those must not become allowed.
+        return checked(
+                new Change(name, before, before.errors().isEmpty() ? after.withMissingDirsAllowed() : after, false));
     }
 
     private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
@@ -333,9 +322,21 @@ public final class ApplicationChanges implements MembershipEvents {
      * @return where the named application is served
      */
     public synchronized Placement apply(Change change) throws RefusedException {
+        List<Path> paths = change.namesPathOrUnit() ? change.after().missingAllowedDirs() : List.of();
+        try {
+            return saveAndAwait(change, files.allow(paths));
+        } catch (IOException e) {
+            throw new RefusedException("allowed-dirs cannot be extended: " + IoErrorText.text(e));
+        } catch (RefusedException e) {
+            files.disallow(paths);
+            throw e;
+        }
+    }
+
+    private Placement saveAndAwait(Change change, List<String> notes) throws RefusedException {
         boolean changes = !change.after().text().equals(change.before().text());
         if (changes) {
-            replace(change.before(), change.after(), change.name());
+            save(change.after(), change.name());
         }
         try {
             ApplicationDefinition named = change.after().endpoints(change.name()).stream()
@@ -353,28 +354,14 @@ public final class ApplicationChanges implements MembershipEvents {
                     ? deploys.returnToDefinition(named.name()).join()
                     : List.of();
             return withNotes(
-                    ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named), named.name(), ofDeploy);
+                    ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named),
+                    named.name(),
+                    Stream.concat(notes.stream(), ofDeploy.stream()).toList());
         } catch (RefusedException e) {
             if (changes) {
-                replace(change.after(), change.before(), change.name());
+                save(change.before(), change.name());
             }
             throw e;
-        }
-    }
-
-    /**
-     * Replaces an application file. If the path changes, the new file is written before the old file is deleted, so
-     * that the application is always defined.
-     */
-    private void replace(ApplicationFile old, ApplicationFile next, String name) throws RefusedException {
-        save(next, name);
-        if (!old.path().equals(next.path())) {
-            try {
-                save(old.deleted(), name);
-            } catch (RefusedException e) {
-                save(next.deleted(), name);
-                throw e;
-            }
         }
     }
 

@@ -95,12 +95,9 @@ public final class HostedApplications {
         this.configured = new ConfiguredApplications(loaded);
         // Load the application files first, because they override --app flags. Otherwise, an overridden flag could
         // briefly take effect.
-        Optional<DirectoryApplications> directory = loaded.applicationDirectory()
-                .map(path -> new DirectoryApplications(path, files, Worker.named("removed-files")));
-        directory.ifPresent(sources::add);
-        sources.add(configured);
-        var applicationFiles = new ApplicationFiles(directory, configured, files, config.backend());
+        var applicationFiles = new ApplicationFiles(loaded, files);
         sources.add(applicationFiles);
+        sources.add(configured);
 
         // Containers come last, so that the other sources win conflicts over names and routes.
         if (containers.isPresent()) {

@@ -27,6 +27,11 @@ public enum AgentProblem implements ProblemCode {
             "An application on {machine} is not served",
             "The applications that were created with 'scrimp add' cannot be read: {error}.",
             "Check the permissions of the state directory.")),
+    APPLICATION_FILE_LEFT_BEHIND(error(
+            Subject.APPLICATION_FILE,
+            "An application on {machine} is not served",
+            "{file} cannot be moved to {directory}: {error}.",
+            "Move or delete the file, and restart Scrimp LB.")),
     APPLICATION_NAME_TAKEN(error(
             "definitions",
             "An application on {machine} is defined twice",

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.core.config.AdminConfig;
 import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -85,8 +86,7 @@ public final class ProcessSearch {
 
     /** Searches for processes with the configured role, or with either role if none is configured. */
     public static ProcessSearch of(LoadedConfig loaded) {
-        List<Role> roles = loaded.config().role().map(List::of).orElse(List.of(Role.LOAD_BALANCER, Role.BACKEND));
-        return new ProcessSearch(loaded, roles, role -> directories(loaded, role));
+        return new ProcessSearch(loaded, roles(loaded), role -> directories(loaded, role));
     }
 
     public static ProcessSearch of(LoadedConfig loaded, Role role) {
@@ -100,6 +100,20 @@ public final class ProcessSearch {
         boolean chosen = System.getenv().containsKey(StateDirectory.VARIABLE) || !own.equals(StateDirectory.usual());
         Path packaged = balancer ? PACKAGE_LOAD_BALANCER : PACKAGE_BACKEND;
         return chosen || own.equals(packaged) || !Files.exists(packaged) ? List.of(own) : List.of(own, packaged);
+    }
+
+    /** Returns the directory of the state files of the local load balancer or, if there is none, of the local backend. */
+    public static Optional<Path> stateFiles(LoadedConfig loaded) {
+        return roles(loaded).stream()
+                .flatMap(role -> directories(loaded, role).stream()
+                        .map(state -> state.resolve(
+                                role == Role.BACKEND ? SavedStates.BACKEND_DIRECTORY : SavedStates.DIRECTORY)))
+                .filter(Files::exists)
+                .findFirst();
+    }
+
+    private static List<Role> roles(LoadedConfig loaded) {
+        return loaded.config().role().map(List::of).orElse(List.of(Role.LOAD_BALANCER, Role.BACKEND));
     }
 
     private List<Candidate> sockets(List<Role> roles) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.core.config;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +15,10 @@ import java.util.stream.Stream;
  * @param only the absolute directories that the application's configuration may name; empty to allow any
  * @param configured the {@code allowed-dirs} setting. It restricts the targets of symbolic links even if {@code only}
  *     is empty, because another user could plant a link
+ * @param added further allowed paths, which the operator has named in a command. Symbolic links in them are never
+ *     resolved, because the owner of a site could replace its directory with a link
  */
-public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
-
+public record AllowedDirs(Optional<List<Path>> only, List<Path> configured, List<Path> added) {
     /** No restriction. Used for paths that the operator writes in the main configuration file. */
     public static final AllowedDirs ANY = unrestricted(List.of());
 
@@ -26,26 +28,35 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
      * @param configured the {@code allowed-dirs} setting, which still limits where symbolic links may lead
      */
     public static AllowedDirs unrestricted(List<Path> configured) {
-        return new AllowedDirs(Optional.empty(), List.copyOf(configured));
+        return new AllowedDirs(Optional.empty(), List.copyOf(configured), List.of());
     }
 
     public static AllowedDirs of(List<Path> directories) {
-        return new AllowedDirs(Optional.of(List.copyOf(directories)), List.copyOf(directories));
+        return new AllowedDirs(Optional.of(List.copyOf(directories)), List.copyOf(directories), List.of());
+    }
+
+    /** Returns an instance that also allows the given paths. A path that leads through a symbolic link allows nothing. */
+    public AllowedDirs with(List<Path> paths) {
+        return new AllowedDirs(
+                only,
+                configured,
+                Stream.concat(added.stream(), paths.stream()).distinct().toList());
     }
 
     /**
-     * Returns an instance that also allows a path chosen by the operator.
-     *
-     * <p>A path inside an allowed directory gets no entry of its own, because we follow symlinks in entries. With an
-     * entry for {@code /srv/site}, anyone who can write to {@code /srv} could expose {@code /etc} through a symlink.
+     * Returns the path to add so that {@code named} is allowed, which is normally its real path. If {@code named} leads
+     * through a link such as {@code /opt/shop/current} to {@code /opt/shop/releases/1}, the result is the directory of
+     * that link, so that the next release is allowed too. A top-level directory is never chosen for that reason.
      */
-    AllowedDirs with(Path named) {
-        return only.filter(all -> !startsWithAny(named, all))
-                .map(all -> new AllowedDirs(
-                        Optional.of(
-                                Stream.concat(all.stream(), Stream.of(named)).toList()),
-                        configured))
-                .orElse(this);
+    static Path entryFor(Path named) {
+        Path real = resolved(named);
+        for (Path link = named; link.getNameCount() > 2; link = link.resolveSibling("")) {
+            Path parent = resolved(link.resolveSibling(""));
+            if (Files.isSymbolicLink(link) && real.startsWith(parent) && parent.getNameCount() > 1) {
+                return parent;
+            }
+        }
+        return real;
     }
 
     /**
@@ -54,12 +65,15 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
      * turning its upload directory into a link.
      */
     public AllowedDirs forStorage(Path named) {
-        return only.isEmpty() && startsWithAny(named, configured) ? of(configured) : this;
+        AllowedDirs confined = of(configured).with(added);
+        return only.isEmpty() && confined.containsAsWritten(named) ? confined : this;
     }
 
     /** Returns whether {@code named} is inside an allowed directory without following its symbolic links. */
     boolean containsAsWritten(Path named) {
-        return only.isEmpty() || startsWithAny(named, only.get());
+        return only.isEmpty()
+                || startsWithAny(named, only.get())
+                || added.stream().anyMatch(named::startsWith);
     }
 
     private static boolean startsWithAny(Path named, List<Path> directories) {
@@ -76,23 +90,31 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured) {
     }
 
     /**
-     * Returns the allowed directory that contains {@code real}. An unrestricted instance has no list of directories to
-     * search, and returns {@code real} itself.
+     * Returns the path below which {@code real} must be opened without following links. That is normally the allowed
+     * directory that contains it. An unrestricted instance returns {@code real} itself.
      *
      * @param real a path without symbolic links
      * @throws FileSystemException if the path is outside all allowed directories
      */
     public Path base(Path real) throws FileSystemException {
-        return only.isEmpty()
-                ? real
-                : enclosing(real)
-                        .orElseThrow(() ->
-                                new FileSystemException(null, null, "a symbolic link points outside allowed-dirs"));
+        if (only.isEmpty()) {
+            return real;
+        }
+        Path base = enclosing(real)
+                .orElseThrow(() -> new FileSystemException(null, null, "a symbolic link points outside allowed-dirs"));
+        if (added.contains(base)) {
+            // The owner of the site could replace this directory during a request, so start as high as we can open.
+            for (Path parent = base.getParent();
+                    parent != null && Files.isReadable(parent);
+                    parent = parent.getParent()) {
+                base = parent;
+            }
+        }
+        return base;
     }
 
     private Optional<Path> enclosing(Path real) {
-        return only.orElseThrow().stream()
-                .map(AllowedDirs::resolved)
+        return Stream.concat(only.orElseThrow().stream().map(AllowedDirs::resolved), added.stream())
                 .filter(real::startsWith)
                 .findFirst();
     }

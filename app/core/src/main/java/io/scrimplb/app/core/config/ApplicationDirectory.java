@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -47,6 +48,9 @@ import java.util.regex.Pattern;
  * </ul>
  */
 public final class ApplicationDirectory {
+    /** The name of the default directory, which is among the state files of the process. */
+    public static final String DEFAULT_NAME = "apps.d";
+
     /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
     public static final int MAX_FILES = 1000;
     /**
@@ -61,7 +65,7 @@ public final class ApplicationDirectory {
     private static final int MAX_NOTES = 100;
 
     private final Path directory;
-    private final AllowedDirs allowed;
+    private final Supplier<AllowedDirs> allowedDirs;
     private final List<String> allowedUnits;
 
     /**
@@ -72,17 +76,13 @@ public final class ApplicationDirectory {
      * @param allowedUnits the systemd services that application files may refer to
      */
     public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
-        this(directory, AllowedDirs.of(allowedDirs), allowedUnits);
+        this(directory, () -> AllowedDirs.of(allowedDirs), allowedUnits);
     }
 
-    /**
-     * Creates an instance. {@link AllowedDirs#ANY} lets application files serve any directory or Unix socket. Pass it
-     * only if no other user can write to {@code directory}.
-     */
-    public ApplicationDirectory(Path directory, AllowedDirs allowed, List<String> allowedUnits) {
-        this.allowedUnits = List.copyOf(allowedUnits);
-        this.allowed = allowed;
+    ApplicationDirectory(Path directory, Supplier<AllowedDirs> allowedDirs, List<String> allowedUnits) {
         this.directory = directory;
+        this.allowedDirs = allowedDirs;
+        this.allowedUnits = List.copyOf(allowedUnits);
     }
 
     /**
@@ -252,6 +252,17 @@ public final class ApplicationDirectory {
         return directory;
     }
 
+    /** Reads all files, including the invalid ones. */
+    public List<ApplicationFile> files() {
+        return list().files().values().stream()
+                .map(path -> new ApplicationFile(this, read(path)))
+                .toList();
+    }
+
+    AllowedDirs allowedDirs() {
+        return allowedDirs.get();
+    }
+
     Listing list() {
         Map<String, Path> files = new TreeMap<>();
         ProblemList problems = new ProblemList();
@@ -323,20 +334,24 @@ public final class ApplicationDirectory {
                 new ValueOrigin.InFile(file.toString(), 0, 0),
                 "",
                 problems);
-        return read(file, text, problems);
+        return read(file, text, allowedDirs(), problems);
     }
 
     /** Parses the given text as if it were the content of the file. */
     FileReading read(Path file, String text) {
+        return read(file, text, allowedDirs());
+    }
+
+    FileReading read(Path file, String text, AllowedDirs allowed) {
         ProblemList problems = new ProblemList();
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
             problems.add(new ValueOrigin.InFile(file.toString(), 0, 0), "", SourceFile.tooLarge(MAX_FILE_BYTES));
-            return read(file, Optional.empty(), problems);
+            return read(file, Optional.empty(), allowed, problems);
         }
-        return read(file, Optional.of(text), problems);
+        return read(file, Optional.of(text), allowed, problems);
     }
 
-    private FileReading read(Path file, Optional<String> source, ProblemList problems) {
+    private FileReading read(Path file, Optional<String> source, AllowedDirs allowed, ProblemList problems) {
         String name = file.toString();
         String defaultName = defaultName(file).orElseThrow();
         List<Values> decoded = new ArrayList<>();

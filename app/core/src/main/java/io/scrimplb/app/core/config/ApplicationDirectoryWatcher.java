@@ -50,7 +50,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     private ApplicationDirectoryWatcher(
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
-        this.lastValid = files.map(states -> new LastValidFiles(states, directory));
+        this.lastValid = files.map(LastValidFiles::new);
         this.directory = directory;
         this.scan = new DirectoryScan(
                 directory,

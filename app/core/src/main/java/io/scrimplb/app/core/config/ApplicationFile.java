@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * An immutable, validated, in-memory version of a file in an {@link ApplicationDirectory}. Each edit returns a new
@@ -44,10 +45,6 @@ public final class ApplicationFile {
     ApplicationFile(ApplicationDirectory directory, FileReading reading) {
         this.directory = directory;
         this.reading = reading;
-    }
-
-    public ApplicationDirectory directory() {
-        return directory;
     }
 
     public Path path() {
@@ -79,9 +76,28 @@ public final class ApplicationFile {
         return ApplicationDirectory.combine(List.of(reading), List.of()).errors();
     }
 
-    /** Returns whether the file has no errors and all error pages that it refers to exist. */
-    public boolean isComplete() {
-        return errors().isEmpty() && reading.problems().isEmpty();
+    /**
+     * Returns the entries that {@code allowed-dirs} lacks for the directories, sockets and list files in this file. A
+     * link that leads out of an allowed directory gets no entry, because another user may have planted it.
+     */
+    public List<Path> missingAllowedDirs() {
+        AllowedDirs allowed = directory.allowedDirs();
+        return directory.read(path(), text(), AllowedDirs.ANY).applications().stream()
+                .map(Located::application)
+                .flatMap(definition -> Stream.concat(
+                        definition.local().stream().flatMap(target -> target.paths().stream()),
+                        definition.listFiles().stream().map(PathText::parse)))
+                .filter(named -> !allowed.containsAsWritten(named) && !allowed.contains(named))
+                .map(AllowedDirs::entryFor)
+                .distinct()
+                .toList();
+    }
+
+    /** Returns this file as it will be read once {@link #missingAllowedDirs} have been added. */
+    public ApplicationFile withMissingDirsAllowed() {
+        return new ApplicationFile(
+                directory,
+                directory.read(path(), text(), directory.allowedDirs().with(missingAllowedDirs())));
     }
 
     /** Returns a version of this file with the given text. */
@@ -273,5 +289,27 @@ public final class ApplicationFile {
                 replacement.commit();
             }
         }
+    }
+
+    /**
+     * Writes this file to another directory, along with the error pages and certificates that it names in its own directory.
+     *
+     * @throws IOException if this file is unreadable, or if its name is taken there
+     */
+    public void copyTo(ApplicationDirectory target) throws IOException {
+        Path copy = target.path().resolve(path().getFileName());
+        if (text().isEmpty() || Files.exists(copy)) {
+            throw new IOException(text().isEmpty() ? "it is empty or cannot be read" : copy + " already exists");
+        }
+        for (Path named : reading.named()) {
+            Path destination = named.startsWith(directory.path())
+                    ? target.path().resolve(directory.path().relativize(named))
+                    : named;
+            if (Files.exists(named) && Files.notExists(destination)) {
+                Files.createDirectories(destination.resolveSibling(""));
+                Files.copy(named, destination);
+            }
+        }
+        new ApplicationFile(target, target.read(copy, text())).save();
     }
 }

@@ -5,6 +5,7 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.membership.NamedEndpoint;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -70,7 +71,7 @@ public final class ApplicationTarget {
         if (target.startsWith(LocalTargetSchema.UNIX)) {
             Path socket = Path.of(target.substring(LocalTargetSchema.UNIX.length()));
             AllowedDirs allowed = application.local().map(LocalTarget::allowed).orElse(AllowedDirs.ANY);
-            return application.at(new LocalTarget.UnixSocket(socket, allowed.with(socket)));
+            return application.at(new LocalTarget.UnixSocket(socket, allowed.with(List.of(socket))));
         }
         if (target.startsWith("/")) {
             if (!(application.local().orElse(null) instanceof LocalTarget.Directory before)) {
@@ -80,7 +81,7 @@ public final class ApplicationTarget {
             }
             // The operator may deploy to any directory, so add this one to allowed-dirs. The application's other paths,
             // such as its php-fpm socket, must stay restricted.
-            AllowedDirs allowed = before.allowed().with(PathText.parse(target));
+            AllowedDirs allowed = before.allowed().with(List.of(PathText.parse(target)));
             return application.at(new LocalTarget.Directory(
                     PathText.parse(target),
                     before.index(),

@@ -5,11 +5,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Settings for backends.
  *
- * @param applicationConfigDir the directory to watch for application files
+ * @param applicationConfigDir the directory to watch for application files, or empty for the default
  * @param allowedDirs any directory or socket named in an application file must be under one of these paths
  * @param allowedUnits the systemd services that application files may refer to
  * @param drain how long shutdown and {@code scrimp drain} wait for in-flight requests
@@ -37,8 +38,16 @@ public record BackendConfig(
         return sections.stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 
-    /** Returns the application directory, or empty if {@code application-config-dir} is not set. */
-    public Optional<ApplicationDirectory> applicationDirectory() {
-        return applicationConfigDir.map(directory -> new ApplicationDirectory(directory, allowedDirs, allowedUnits));
+    /**
+     * Returns the application directory, or empty if there is neither {@code application-config-dir} nor a state directory.
+     *
+     * @param state the directory of the process's state files, which holds the default directory and the {@link AddedDirs}
+     */
+    public Optional<ApplicationDirectory> applicationDirectory(Optional<Path> state) {
+        Supplier<AllowedDirs> allowed = () -> AllowedDirs.of(allowedDirs)
+                .with(state.map(AddedDirs::new).map(AddedDirs::read).orElse(List.of()));
+        return applicationConfigDir
+                .or(() -> state.map(path -> path.resolve(ApplicationDirectory.DEFAULT_NAME)))
+                .map(directory -> new ApplicationDirectory(directory, allowed, allowedUnits));
     }
 }

@@ -19,11 +19,10 @@ final class LastValidFiles {
     private final JsonTrees json = new JsonTrees();
     private Map<String, String> saved = Map.of();
 
-    LastValidFiles(SavedStates files, ApplicationDirectory directory) {
+    LastValidFiles(SavedStates files) {
         this.files = files;
         this.file = files.file(
-                directory.path().startsWith(files.path("")) ? "added-files.json" : "application-files.json",
-                "an application whose file is invalid will not be served after a restart");
+                "application-files.json", "an application whose file is invalid will not be served after a restart");
     }
 
     /** Reads the saved texts, keyed by file path. This method blocks. */

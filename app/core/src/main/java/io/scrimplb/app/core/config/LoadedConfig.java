@@ -6,6 +6,7 @@ import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,9 +93,17 @@ public record LoadedConfig(
                 .anyMatch(value -> value.path().equals(key) && !(value.origin() instanceof ValueOrigin.Default));
     }
 
-    /** Returns the directory of the application files that this process serves, if any. */
-    public Optional<ApplicationDirectory> applicationDirectory() {
-        return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory();
+    /** Returns the {@linkplain BackendConfig#applicationDirectory directory of the application files} that this process serves, if any. */
+    public Optional<ApplicationDirectory> applicationDirectory(Optional<Path> state) {
+        return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory(state);
+    }
+
+    /** Reads the {@link #applicationDirectory}. Returns empty if the default directory has not been created yet. */
+    public Optional<ApplicationDirectory.Reading> readApplicationFiles(Optional<Path> state) {
+        return applicationDirectory(state)
+                .filter(directory ->
+                        config.backend().applicationConfigDir().isPresent() || Files.exists(directory.path()))
+                .map(ApplicationDirectory::read);
     }
 
     /**

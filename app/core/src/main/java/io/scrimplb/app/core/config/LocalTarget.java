@@ -2,8 +2,10 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.membership.ApplicationOptions;
 import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,6 +25,9 @@ public sealed interface LocalTarget {
      * them.
      */
     AllowedDirs allowed();
+
+    /** Returns all directories and sockets that the target names. */
+    List<Path> paths();
 
     /** Returns the description of the target that is announced to load balancers. */
     ApplicationOptions.Content content();
@@ -73,6 +78,17 @@ public sealed interface LocalTarget {
         }
 
         @Override
+        public List<Path> paths() {
+            List<Path> paths = new ArrayList<>(List.of(dir));
+            paths.addAll(rules.linkTargets());
+            rules.internal().forEach(internal -> internal.location().ifPresent(paths::add));
+            if (php.orElse(null) instanceof UnixDomainSocketAddress socket) {
+                paths.add(socket.getPath());
+            }
+            return paths;
+        }
+
+        @Override
         public ApplicationOptions.Content content() {
             return new ApplicationOptions.Content(
                     idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList(), null, php.isPresent());
@@ -84,6 +100,11 @@ public sealed interface LocalTarget {
         @Override
         public String label() {
             return LocalTargetSchema.UNIX + path;
+        }
+
+        @Override
+        public List<Path> paths() {
+            return List.of(path);
         }
 
         @Override

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
-import java.nio.file.Files;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -58,14 +57,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.info(
                     "configuration reloaded{}",
                     keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
-            List<Problem> broken = fresh.applicationDirectory()
-                    .map(directory -> directory.read().problems())
-                    .orElse(List.of());
-            return new Reload(
-                    true,
-                    lines(Stream.concat(fresh.skipped().stream(), broken.stream())
-                            .toList()),
-                    keys);
+            return new Reload(true, lines(fresh.skipped()), keys);
         } catch (ConfigException e) {
             e.problems().forEach(problem -> log.error("not reloaded: {}", problem));
             return new Reload(false, lines(e.problems()), List.of());
@@ -75,14 +67,11 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         }
     }
 
-    /** Returns this result together with the errors of the application files in the state directory. */
-    public Reload withPrivateFiles(SavedStates files, LoadedConfig loaded) {
+    /** Returns this result together with the errors of the application files. */
+    public Reload withApplicationFiles(Optional<SavedStates> files, LoadedConfig loaded) {
         List<String> all = new ArrayList<>(errors);
-        ApplicationDirectory directory =
-                ApplicationDirectories.privateDirectory(files, loaded.config().backend());
-        if (Files.exists(directory.path())) {
-            all.addAll(lines(directory.read().problems()));
-        }
+        loaded.readApplicationFiles(files.map(own -> own.path("")))
+                .ifPresent(reading -> all.addAll(lines(reading.problems())));
         return new Reload(applied, all, needRestart);
     }
 

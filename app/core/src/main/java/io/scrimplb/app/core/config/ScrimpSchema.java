@@ -140,7 +140,8 @@ public final class ScrimpSchema {
             "Directory with *.yaml, *.yml and *.json files, each with one application or a list of them."
                     + " Changes apply without a restart. The files cannot refer to environment variables, and"
                     + " symbolic links"
-                    + " that point outside the directory are not followed.");
+                    + " that point outside the directory are not followed. Default: cluster/apps.d in the state directory"
+                    + " of a load balancer, or backend/apps.d in that of a backend.");
     static final Key<List<Path>> ALLOWED_DIRS = withPackagedDefault(
             "/srv,/var/www,/run/php",
             Key.of(
@@ -149,7 +150,8 @@ public final class ScrimpSchema {
                     "Directories that applications defined in application-config-dir may use for files"
                             + " and Unix sockets. With 'follow-links: true', symbolic links may also point into"
                             + " these directories. Default: /srv, /var/www and /run/php if Scrimp LB was installed"
-                            + " from the Debian package or the archive, otherwise none."));
+                            + " from the Debian package or the archive, otherwise none. 'scrimp add' also allows the"
+                            + " paths that you give it."));
     static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),

@@ -133,7 +133,8 @@ final class DocumentRoot {
         Path real = directory.toRealPath();
         BasicFileAttributes attributes = attributes(real);
         this.root = attributes.isRegularFile() ? directoryOf(real) : real;
-        this.base = allowed.base(root);
+        Path trusted = allowed.base(real);
+        this.base = trusted.equals(real) ? root : trusted;
         // The file may be a symlink, such as page.html -> v2. A static file is served under the link's name, whose
         // extension sets the Content-Type. A PHP script must be run under its real name.
         this.singleFile = attributes.isRegularFile()

@@ -5,7 +5,7 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.ConfigWarnings;
 import io.scrimplb.app.core.config.JsonSchema;
@@ -49,8 +49,7 @@ record ConfigCommands(CommandContext context) {
             notes.addAll(certificates.warnings());
             notes.addAll(ConfigWarnings.ofLogins(
                     config.config(), config.config().backend().applications()));
-            config.config().backend().applicationDirectory().ifPresent(directory -> {
-                ApplicationDirectory.Reading reading = directory.read();
+            config.readApplicationFiles(ProcessSearch.stateFiles(config)).ifPresent(reading -> {
                 reading.problems().forEach(problem -> problems.add(problem.toString()));
                 notes.addAll(reading.warnings());
                 notes.addAll(ConfigWarnings.ofLogins(config.config(), reading.applications()));

@@ -1,37 +1,22 @@
 package io.scrimplb.app.main.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.ApplicationDirectories;
-import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.ApplicationFile;
-import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.core.config.BackendConfig;
 import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.SavedFlags;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Implements {@code scrimp config set}, which saves command-line flags in the configuration file. If Scrimp LB was
@@ -56,25 +41,8 @@ record ConfigSetCommand(CommandContext context) {
                 .withDocker()
                 .withNoDocker()
                 .withTunnel();
-        // This hidden option is for package upgrades. Older packages stored applications as --app flags of the systemd
-        // service, and those must be converted to application files.
-        OptionSpec formerApplications = OptionSpec.builder("--former-app")
-                .hidden(true)
-                .type(List.class)
-                .auxiliaryTypes(ApplicationFlag.class)
-                .converters(CommandSpecs.checked(ApplicationFlag::parse))
-                .build();
-        spec.addOption(formerApplications);
         return CommandSpecs.runs(spec, () -> {
             LoadRequest request = flags.request(Optional.of(parseRole(role.get().orElseThrow())));
-            Optional<List<ApplicationFlag>> former = CommandSpecs.value(formerApplications);
-            if (former.isPresent()) {
-                convert(
-                        former.get(),
-                        context.loader().load(request),
-                        request.role().orElseThrow());
-                return ExitCode.OK;
-            }
             check(request);
             Path file = context.loader()
                     .find(flags.file())
@@ -112,38 +80,6 @@ record ConfigSetCommand(CommandContext context) {
         }
         if (flags.acme().isPresent() && request.role().orElseThrow() == Role.BACKEND) {
             throw new CommandFailure(ExitCode.USAGE, "--acme applies only to a load balancer");
-        }
-    }
-
-    /**
-     * Converts {@code --app} flags from an older installation to application files, like those that {@code scrimp add}
-     * creates. This runs during a package upgrade, before the new process starts. A flag is skipped if a file already
-     * defines its application.
-     */
-    private static void convert(List<ApplicationFlag> flags, LoadedConfig loaded, Role role)
-            throws IOException, UneditableException {
-        BackendConfig backend = loaded.config().backend();
-        Path state = role == Role.BACKEND
-                ? StateDirectory.usual().resolve(SavedStates.BACKEND_DIRECTORY)
-                : loaded.config().loadBalancer().tls().statePath().resolve(SavedStates.DIRECTORY);
-        ApplicationDirectory own = new ApplicationDirectory(
-                state.resolve(ApplicationDirectories.PRIVATE_NAME), AllowedDirs.ANY, backend.allowedUnits());
-        var directories = new ApplicationDirectories(backend.applicationDirectory(), Optional.of(own));
-        for (ApplicationFlag flag : flags) {
-            String name = flag.toConfig().name();
-            if (directories.find(name).isPresent()) {
-                continue;
-            }
-            if (backend.applications().stream().map(ApplicationDefinition::name).anyMatch(name::equals)) {
-                throw new CommandFailure(
-                        ExitCode.CONFIGURATION,
-                        name + " is defined both by --app and in backend-config.applications; copy the flag's"
-                                + " target and domains into that entry of the configuration file, and leave out"
-                                + " the flag");
-            }
-            ApplicationFile file = directories.create(flag, JsonNodeFactory.instance.objectNode());
-            Files.createDirectories(file.directory().path());
-            file.save();
         }
     }
 }

@@ -50,6 +50,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
 class ApplicationCommandsTest {
@@ -393,27 +395,63 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void aDirectoryOutsideTheAllowedOnesMovesItsFileToThePrivateDirectory() throws Exception {
+    void addExtendsAllowedDirsAndTheOwnerOfTheSiteCannotLinkOutOfThem() throws Exception {
         assumeModules(FILES);
-        Path pages = Files.createDirectories(directory.resolve("elsewhere/pages"));
-        Files.writeString(pages.resolve("index.html"), "page");
-        assertThat(scrimp("add", "pages=" + wiki + ",a.test/pages", "--allow", "127.0.0.1"))
-                .startsWith("0 ");
+        Path root = siteWithPage("opt/public", "page");
+        Path secret = siteWithPage("secret", "token");
 
-        assertThat(scrimp("add", "pages=" + pages.getParent())).startsWith("0 ");
+        assertThat(scrimp("add", "pages=" + root + ",a.test/pages"))
+                .startsWith("0 ")
+                .contains(root + " was added to allowed-dirs");
 
-        Path moved = directory.resolve("state/cluster/apps.d/pages.yaml");
-        assertThat(apps).isEmptyDirectory();
-        assertThat(moved).content().contains("allow: [127.0.0.1]");
-        assertThat(scrimp("list")).contains(moved.toString());
-        await().until(() -> get("/pages/").equals("page"));
+        assertThat(apps.resolve("pages.yaml")).exists();
+        assertThat(get("/pages/")).isEqualTo("page");
+        assertThat(scrimp("validate")).startsWith("0 ");
+        Files.move(root, root.resolveSibling("old"));
+        Files.createSymbolicLink(root, secret);
+        assertThat(await().until(() -> get("/pages/"), text -> !text.equals("page")))
+                .doesNotContain("token");
+        balancer.close();
+        startBalancer();
+        assertThat(get("/pages/")).doesNotContain("token");
+        assertThat(scrimp("add", "other=" + root + ",b.test")).startsWith("1 ").contains("allowed-dirs");
     }
 
     @Test
-    void reloadReportsAnInvalidFileInThePrivateDirectory() throws Exception {
-        Files.delete(apps);
+    void aSiteThatIsAddedThroughALinkFollowsItToTheNextRelease() throws Exception {
+        assumeModules(FILES);
+        Path current =
+                Files.createSymbolicLink(directory.resolve("shop/current"), siteWithPage("shop/releases/1", "one"));
+        assertThat(scrimp("add", "pages=" + current + ",a.test/pages")).startsWith("0 ");
+
+        Files.delete(current);
+        Files.createSymbolicLink(current, siteWithPage("shop/releases/2", "two"));
+
+        await().until(() -> get("/pages/").equals("two"));
+    }
+
+    @Test
+    void aSingleFileIsAllowedWithoutItsDirectory() throws Exception {
+        assumeModules(FILES);
+        Path page = Files.writeString(directory.resolve("page.html"), "page");
+
+        assertThat(scrimp("add", "pages=" + page + ",a.test/pages")).contains(page + " was added to allowed-dirs");
+
+        assertThat(get("/pages")).isEqualTo("page");
+    }
+
+    private Path siteWithPage(String name, String text) throws IOException {
+        Path root = directory.resolve(name);
+        Files.writeString(Files.createDirectories(root.resolve("pages")).resolve("index.html"), text);
+        return root;
+    }
+
+    @Test
+    void reloadReportsAnInvalidFileInTheDefaultDirectory() throws Exception {
+        balancer.close();
+        Files.writeString(file, Files.readString(file).replace("application-config-dir", "#"));
+        startBalancer();
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ");
-        Files.createDirectory(apps);
         assertThat(scrimp("reload")).isEqualTo("0 reloaded");
 
         Files.writeString(directory.resolve("state/cluster/apps.d/wiki.yaml"), "domains: [");
@@ -435,33 +473,37 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ").doesNotContain(advice);
     }
 
-    @Test
-    void theListOfAnEarlierVersionBecomesFiles() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"apps.d", "state/cluster/apps.d"})
+    void theFilesOfAnEarlierVersionAreStillServed(String home) throws Exception {
+        assumeModules(FILES);
         balancer.close();
-        Path list = Files.writeString(
-                directory.resolve("state/cluster/applications.json"),
-                "{\"applications\": [\"wiki=%1$d,a.test/wiki\", \"blog=%1$d,a.test/blog\"]}".formatted(wiki));
-        Files.writeString(apps.resolve("own.scrimp.yaml"), "{name: blog, port: 1, domains: b.test}");
-
+        if (home.startsWith("state")) {
+            Files.writeString(file, Files.readString(file).replace("application-config-dir", "#"));
+        }
+        Path former = Files.createDirectory(directory.resolve("state/cluster/apps.d"));
+        String text = "{domains: a.test, paths: /pages, files: " + siteWithPage("opt", "page") + "}";
+        Files.writeString(former.resolve("pages.yaml"), text);
+        Path marker = Files.writeString(former.resolveSibling("added-files.json"), "{}");
         startBalancer();
 
-        assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(apps.toFile().list()).containsExactlyInAnyOrder("own.scrimp.yaml", "wiki.yaml");
-        assertThat(list).doesNotExist();
+        assertThat(get("/pages/")).isEqualTo("page");
+        assertThat(directory.resolve(home).resolve("pages.yaml")).hasContent(text);
+        assertThat(marker).doesNotExist();
     }
 
     @Test
-    void anEntryOfTheEarlierListDoesNotGiveWayToAFileThatHasOnlyItsName() throws Exception {
+    void aFileOfTheDefaultDirectoryReplacesNoOtherAndIsReported() throws Exception {
         balancer.close();
-        Files.writeString(
-                directory.resolve("state/cluster/applications.json"),
-                "{\"applications\": [\"wiki=%d,a.test/wiki\"]}".formatted(wiki));
-        Path other = Files.writeString(apps.resolve("wiki.yaml"), "services: {}");
-
+        Path former =
+                Files.createDirectory(directory.resolve("state/cluster/apps.d")).resolve("wiki.yaml");
+        Files.writeString(former, "{port: 1, domains: b.test}");
+        Files.writeString(apps.resolve("wiki.yaml"), "{domains: a.test, paths: /wiki, port: " + wiki + "}");
         startBalancer();
 
         assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(other).hasContent("services: {}");
+        assertThat(former).exists();
+        await().untilAsserted(() -> assertThat(scrimp("status", "--json")).contains("wiki is already defined there"));
     }
 
     @Test
@@ -495,7 +537,11 @@ class ApplicationCommandsTest {
         Path pages = Files.writeString(apps.resolve("pages.yaml"), text);
         startBalancer();
 
-        assertThat(scrimp("add", "pages=" + elsewhere)).startsWith("1 ").contains("allowed-dirs");
+        Files.createSymbolicLink(www.resolve("socket"), directory.resolve("foreign"));
+        Files.createFile(directory.resolve("foreign"));
+
+        assertThat(scrimp("add", "pages=" + elsewhere)).startsWith("1 ");
+        assertThat(directory.resolve("state/cluster/allowed-dirs")).doesNotExist();
 
         assertThat(pages).hasContent(text);
     }
@@ -772,7 +818,8 @@ class ApplicationCommandsTest {
     void aLoadBalancerReadsItsDirectoryAlsoIfTheFileNamesTheRole() throws Exception {
         configure("lb: true");
 
-        assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory()).isPresent();
+        assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory(Optional.empty()))
+                .isPresent();
     }
 
     private List<Role> offeringWiki() {

@@ -130,27 +130,6 @@ class ConfigSetCommandTest {
         assertThat(directory.toFile().list()).containsExactly("scrimp.yaml");
     }
 
-    @Test
-    void convertsFormerFlagsToFilesUnlessAFileHasTakenTheirPlace() throws IOException {
-        Path applications = Files.createDirectory(directory.resolve("apps.d"));
-        String blog = "{name: blog, port: 3000}";
-        Path existing = Files.writeString(applications.resolve("shop.yaml"), blog);
-        Path state = directory.resolve("state");
-        write(
-                "scrimp.yaml",
-                "load-balancer-config: {state-dir: %s}\nbackend-config: {application-config-dir: %s}\n"
-                        .formatted(state, applications));
-
-        assertThat(run("config set lb --former-app=blog=3001 --former-app=shop=8081 --former-app=site=/opt/site"))
-                .as(err::toString)
-                .isZero();
-
-        assertThat(existing).hasContent(blog);
-        assertThat(applications.toFile().list()).containsExactlyInAnyOrder("shop.yaml", "shop_2.yaml");
-        assertThat(applications.resolve("shop_2.yaml")).content().contains("name: shop", "8081");
-        assertThat(state.resolve("cluster/apps.d/site.yaml")).content().contains("/opt/site");
-    }
-
     private void write(String name, String text) throws IOException {
         file = Files.writeString(directory.resolve(name), text);
     }

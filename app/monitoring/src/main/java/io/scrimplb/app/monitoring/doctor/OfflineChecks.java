@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
@@ -62,8 +62,7 @@ public final class OfflineChecks {
                 .orElse(DoctorFinding.CONFIGURATION_DEFAULT.of()));
         loaded.skipped().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
         loaded.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
-        loaded.config().backend().applicationDirectory().ifPresent(directory -> {
-            ApplicationDirectory.Reading reading = directory.read();
+        loaded.readApplicationFiles(ProcessSearch.stateFiles(loaded)).ifPresent(reading -> {
             reading.problems().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
             reading.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
         });

@@ -146,7 +146,7 @@ public final class BackendCore {
     /** Reads the configuration file again, and applies only its applications. */
     public synchronized Reload reload() {
         Reload result = watch.reload(applications()::reload);
-        return files.map(own -> result.withPrivateFiles(own, loaded)).orElse(result);
+        return result.withApplicationFiles(files, loaded);
     }
 
     /** Returns the backend's applications. Available after all modules have added their features. */

@@ -401,7 +401,7 @@ public final class BalancerCore {
     public Reload reload() {
         Reload result = config.reload(fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
         context.reloaded();
-        return result.withPrivateFiles(files, config.loaded());
+        return result.withApplicationFiles(Optional.of(files), config.loaded());
     }
 
     /** Returns the current load balancer settings from the configuration file. */

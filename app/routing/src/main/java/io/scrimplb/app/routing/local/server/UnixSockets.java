@@ -78,6 +78,10 @@ public final class UnixSockets {
                 base = Objects.requireNonNull(real.getRoot());
             }
         }
+        if (allowed.added().contains(base)) {
+            // The owner of the application may be able to replace this directory itself.
+            base = Objects.requireNonNull(real.getRoot());
+        }
         if (real.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PATH_BYTES) {
             throw new FileSystemException(null, null, "the path is longer than " + MAX_PATH_BYTES + " bytes");
         }
