@@ -3,7 +3,6 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
@@ -15,14 +14,13 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
+/** {@code scrimp orchestrator} beside a load balancer that has no orchestrator. */
 @Tag(Part.SCENARIOS)
 class OrchestratorAloneIT {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
@@ -34,10 +32,10 @@ class OrchestratorAloneIT {
     Path directory;
 
     @Test
-    void itChecksEndpointsAndCertificatesAndHasMetricsButOpensNoPortForClients() throws Exception {
+    void itChecksEndpointsAndHasMetricsButOpensNoPortForClients() throws Exception {
         int clusterPort = Ports.any();
-        int https = Ports.listen();
-        startLoadBalancer(clusterPort, https);
+
+        startLoadBalancer(clusterPort);
         AtomicInteger checks = new AtomicInteger();
         LocalHttp endpoint = rig.closing(
                 new LocalHttp(exchange -> LocalHttp.text(exchange, 200, "check " + checks.incrementAndGet())));
@@ -55,17 +53,6 @@ class OrchestratorAloneIT {
                 .start();
         orchestrator.awaitLog("is the master");
 
-        Waiting.until(
-                "the certificate is an event",
-                () -> admin.get("/api/v1/events")
-                        .body()
-                        .contains("shop.test:" + https + ": The certificate expires at"));
-        assertThat(admin.status().path("problems").toString())
-                .contains(
-                        "shop.test:" + https + ": The certificate expires at",
-                        "other.example.com:" + https + ": The certificate is for other names")
-                .doesNotContain("good.test");
-
         orchestrator.awaitLog("the machine count is 1, and 'min' is 2");
         Waiting.until("the metrics show the decision", () -> {
             String metrics = admin.get("/metrics").body();
@@ -82,23 +69,17 @@ class OrchestratorAloneIT {
         assertThatThrownBy(() -> new Socket(LOOPBACK, listen).close()).isInstanceOf(ConnectException.class);
     }
 
-    private void startLoadBalancer(int clusterPort, int https) throws Exception {
-        TestCertificateAuthority authority = TestCertificateAuthority.root("test");
-        authority.issue("good.test").write(directory.resolve("good.pem"), directory.resolve("good.key"));
-        authority
-                .issueFor(Duration.ofDays(2), "shop.test")
-                .write(directory.resolve("shop.pem"), directory.resolve("shop.key"));
+    private void startLoadBalancer(int clusterPort) throws Exception {
+
         Path file = Files.writeString(directory.resolve("lb.json"), """
                 {"bind-address": "127.0.0.1", "port": %1$d, "admin-address": "off",
                  "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%1$d"]},
                  "load-balancer-config": {"state-dir": "%2$s/lb",
-                   "certificates": [{"chain": "%2$s/good.pem", "key": "%2$s/good.key"},
-                                    {"chain": "%2$s/shop.pem", "key": "%2$s/shop.key"}],
                    "static-backends": [{"name": "shop", "addresses": ["127.0.0.1:%3$d"],
-                                        "domains": ["good.test", "shop.test", "other.example.com"]}]}}
+                                        "domains": ["shop.test"]}]}}
                 """.formatted(
                 clusterPort, directory, rig.closing(TestEndpoint.named("shop")).port()));
         rig.closing(LoadBalancer.start(
-                Site.load(file, Role.LOAD_BALANCER), new ListenDefaults(LOOPBACK, Ports.listen(), https)));
+                Site.load(file, Role.LOAD_BALANCER), new ListenDefaults(LOOPBACK, Ports.listen(), Ports.listen())));
     }
 }

@@ -31,7 +31,6 @@ import io.scrimplb.app.monitoring.config.AlertSchema;
 import io.scrimplb.app.monitoring.console.ConsoleFiles;
 import io.scrimplb.app.monitoring.doctor.BackendChecks;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
-import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.monitoring.metrics.MachineCollector;
@@ -177,7 +176,7 @@ public final class MonitoringModule implements FeatureModule {
                 balancer.files(),
                 Worker::named,
                 clock);
-        var peerProbe = new PeerProbe(peers);
+
         var diagnostics = new LoadBalancerChecks(
                 status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
@@ -187,9 +186,9 @@ public final class MonitoringModule implements FeatureModule {
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
-            to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds, to))));
+            to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(seeds, to))));
         });
-        balancer.add(monitor, eventFeed, fleet, alerts, peerProbe, machines, pages);
+        balancer.add(monitor, eventFeed, fleet, alerts, machines, pages);
     }
 
     private static String https(TlsConfig tls) {

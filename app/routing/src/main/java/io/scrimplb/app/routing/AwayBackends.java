@@ -7,6 +7,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.control.RegistryAccess;
@@ -58,7 +59,7 @@ public final class AwayBackends implements Feature, TableStorage<SavedBackend> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<SavedBackend>>> read() {
+    public CompletableFuture<TableSnapshot<SavedBackend>> read() {
         return control.ask(registry -> definition.snapshot(registry.awayInUse()));
     }
 

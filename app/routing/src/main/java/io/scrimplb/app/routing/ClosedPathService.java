@@ -13,6 +13,7 @@ import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
@@ -107,7 +108,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     private final SavedState file;
 
     private final ReplicatedTable<ClosedPath> table;
-    private volatile List<Shard<ClosedPath>> snapshot = DEFINITION.snapshot(List.of());
+    private volatile TableSnapshot<ClosedPath> snapshot = DEFINITION.snapshot(List.of());
 
     // Once the control loop has started, these fields are accessed only on the control thread.
     private List<ClosedPath> saved = List.of();
@@ -175,7 +176,7 @@ public final class ClosedPathService implements Feature, TableStorage<ClosedPath
     }
 
     @Override
-    public CompletableFuture<List<Shard<ClosedPath>>> read() {
+    public CompletableFuture<TableSnapshot<ClosedPath>> read() {
         return CompletableFuture.completedFuture(snapshot);
     }
 

@@ -31,6 +31,9 @@ final class AutomaticBans {
     /** How long to collect new bans before applying them, so that they share one cluster message and one disk write. */
     private static final Duration BATCH_DELAY = Duration.ofMillis(500);
 
+    /** Maximum number of bans that wait for the end of that delay. */
+    private static final int MAX_BATCH = 1_000;
+
     private static final Logger log = LoggerFactory.getLogger(AutomaticBans.class);
 
     private final BanStore store;
@@ -58,11 +61,11 @@ final class AutomaticBans {
         Network network = Network.of(client, Network.BITS).ofClient();
         // Include the time of the client's last ban or unban in the counter's key. Each ban or unban then starts a new
         // counter at zero failures.
-        long round = store.table().find(network, true).map(Ban::stampMillis).orElse(0L);
+        long round = store.find(network, true).map(Ban::stampMillis).orElse(0L);
         long key = SplitMix.mix(SplitMix.mix(SplitMix.mix(salt + network.high()) + network.low()) + round);
         long interval = rule.period().toNanos() / rule.failures();
         if (failures.take(key, interval, rule.failures() - 1, nanoTime.getAsLong()) == 0
-                || dueCount.get() >= BanStore.BATCH) {
+                || dueCount.get() >= MAX_BATCH) {
             return;
         }
         due.add(network);

@@ -36,11 +36,8 @@ import org.slf4j.LoggerFactory;
 public final class Bans implements Feature {
     public static final Descriptor BANS = new Descriptor("scrimp_bans", "Addresses and networks that are banned.");
 
-    /**
-     * Maximum number of active manual bans. The ban table has room for another 40,000 entries, for unbans and expired
-     * bans.
-     */
-    public static final int MAX_BANS = 120_000;
+    /** Maximum number of active manual bans. As many automatic bans and as many unbans are kept besides. */
+    public static final int MAX_BANS = 10_000;
 
     /**
      * How long an unban is remembered. Without this record, a load balancer that was offline during the unban would
@@ -118,12 +115,13 @@ public final class Bans implements Feature {
     }
 
     private void enforce() {
-        long bytes = store.table().heapBytes();
+        long bytes = store.heapBytes();
         proxy.ban(bytes == 0 ? null : this::isBanned, bytes);
     }
 
     private boolean isBanned(InetAddress client) {
-        return store.table().bans(client, store.nowSeconds()) && !loadBalancers.contains(client);
+        long until = store.table().bannedUntil(client);
+        return until > 0 && until > store.nowSeconds() && !loadBalancers.contains(client);
     }
 
     /**
@@ -161,17 +159,17 @@ public final class Bans implements Feature {
      */
     public CompletableFuture<Changed> ban(List<Network> networks, Optional<Duration> length, String who) {
         return change(() -> {
-            long now = store.tick();
+            long now = store.nowSeconds();
             long added = networks.stream()
                     .distinct()
-                    .filter(one -> store.table()
-                            .find(one, false)
+                    .filter(one -> store.find(one, false)
                             .filter(ban -> ban.holdsAt(now))
                             .isEmpty())
                     .count();
             if (added > 0 && count(false) + added > MAX_BANS) {
-                throw new RefusedException("nothing was banned, because the limit of " + MAX_BANS
-                        + " bans would be exceeded; lift some bans, or ban networks instead of single addresses");
+                throw new RefusedException(
+                        "nothing was banned, because the limit of " + MAX_BANS
+                                + " bans would be exceeded; lift some bans, or put a large list into the file of a 'deny' filter");
             }
             List<String> warnings =
                     warnings(networks.stream().flatMap(one -> warning(one).or(() -> longerBan(one, length)).stream()));
@@ -191,9 +189,8 @@ public final class Bans implements Feature {
     }
 
     private Optional<String> longerBan(Network network, Optional<Duration> length) {
-        return length.flatMap(time -> store.table()
-                        .find(network, false)
-                        .filter(ban -> ban.holdsAt(store.startSeconds() + time.toSeconds() + 1)))
+        return length.flatMap(time -> store.find(network, false)
+                        .filter(ban -> ban.holdsAt(store.nowSeconds() + time.toSeconds() + 1)))
                 .map(ban -> network + " already has a longer ban, which stays in effect; to shorten the ban, unban the"
                         + " address first");
     }
@@ -232,12 +229,12 @@ public final class Bans implements Feature {
      */
     public CompletableFuture<Changed> unban(List<Network> networks, String who) {
         return change(() -> {
-            long now = store.tick();
+            long now = store.nowSeconds();
             BanTable before = store.table();
             List<Ban> lifted = new ArrayList<>();
             for (Network network : networks) {
                 lifted.add(store.decide(network, false, Optional.of(Duration.ZERO), UNBAN_MEMORY));
-                if (before.find(network.ofClient(), true).isPresent()) {
+                if (store.find(network.ofClient(), true).isPresent()) {
                     lifted.add(store.decide(network.ofClient(), true, Optional.of(Duration.ZERO), Duration.ZERO));
                 }
             }

@@ -6,7 +6,6 @@ import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -19,12 +18,6 @@ import java.util.regex.Pattern;
  * @param length the prefix length; for IPv4, this is the usual length plus 96
  */
 public record Network(long high, long low, int length) implements Comparable<Network> {
-    /**
-     * Sorts networks by ban table shard. Each shard has its own file, so processing bans in this order reduces file
-     * writes.
-     */
-    public static final Comparator<Network> BY_SHARD =
-            Comparator.comparingInt(one -> BanTable.shardOf(one.high, one.low));
 
     static final int BITS = 128;
 
@@ -123,13 +116,13 @@ public record Network(long high, long low, int length) implements Comparable<Net
         return new AddressRange(IpLiteral.fromBytes(bytes), length - (isIpv4(high, low) ? MAPPED_BITS : 0));
     }
 
-    /** Returns a fixed-length string that sorts in the natural order of networks. */
-    String sortKey() {
+    /** Returns the address and the prefix length as 34 hexadecimal digits. */
+    String toHex() {
         HexFormat hex = HexFormat.of();
         return hex.toHexDigits(high) + hex.toHexDigits(low) + hex.toHexDigits((byte) length);
     }
 
-    static Network fromSortKey(String key) {
+    static Network fromHex(String key) {
         return new Network(
                 HexFormat.fromHexDigitsToLong(key, 0, 16),
                 HexFormat.fromHexDigitsToLong(key, 16, 32),

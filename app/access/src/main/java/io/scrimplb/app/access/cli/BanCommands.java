@@ -88,7 +88,7 @@ public record BanCommands(CommandContext context) {
             } else if (all.isEmpty()) {
                 throw new ParameterException(spec.commandLine(), "no address given; specify an address or --file");
             }
-            all.sort(Network.BY_SHARD);
+
             ProcessApi process = context.loadBalancer(flags);
             ReplicatedReply worst = new ReplicatedReply("the list is empty", false, List.of(), Map.of());
             for (int from = 0; from < all.size(); from += BanResources.MAX_ADDRESSES) {

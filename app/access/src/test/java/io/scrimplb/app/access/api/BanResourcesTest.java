@@ -22,7 +22,6 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -66,7 +65,7 @@ class BanResourcesTest {
                 .loadBalancer();
         Peers peers = new Peers();
         files = new SavedStates(new StateDirectory(disk.getPath("/state")), Worker::named);
-        Roster roster = new Roster(peers, files, worker, new HybridClock(new TestClock(), () -> 0));
+        Roster roster = new Roster(peers, files, worker, new TestClock());
         Bans bans = new Bans((banned, bytes) -> {}, () -> config, peers, roster, files, worker);
         roster.open();
         bans.open(new FeatureContext());

@@ -17,7 +17,6 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
@@ -293,7 +292,7 @@ final class AuthSite implements AutoCloseable {
         Peers peers = new Peers();
         Worker worker = Worker.named("logouts");
         var files = new SavedStates(new StateDirectory(directory), name -> worker);
-        var roster = new Roster(peers, files, worker, new HybridClock(Clock.systemUTC(), System::nanoTime));
+        var roster = new Roster(peers, files, worker, Clock.systemUTC());
         return Logouts.open(peers, roster, files, worker);
     }
 }

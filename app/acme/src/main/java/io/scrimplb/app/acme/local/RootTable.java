@@ -9,6 +9,7 @@ import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
@@ -135,7 +136,7 @@ final class RootTable implements TableStorage<Root> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<Root>>> read() {
+    public CompletableFuture<TableSnapshot<Root>> read() {
         return storage.read();
     }
 

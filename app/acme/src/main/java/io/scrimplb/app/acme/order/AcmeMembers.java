@@ -38,7 +38,7 @@ final class AcmeMembers {
     private static final Duration REPEAT = Duration.ofMinutes(1);
 
     private static final class Peer {
-        private Instant since;
+        private final Instant since;
         private @Nullable PublicKey key;
         private @Nullable Instant helloSentAt;
         private Set<InetAddress> addresses = Set.of();
@@ -89,18 +89,6 @@ final class AcmeMembers {
         gone.forEach(others::remove);
         view.joined().forEach(member -> others.put(member.id(), new Peer(now)));
         return gone;
-    }
-
-    /**
-     * Shifts the timeouts for peers after the system clock has jumped, so that they expire neither early nor late.
-     *
-     * @param step how far the clock jumped; negative if it was set back
-     */
-    void clockSet(Duration step) {
-        others.values().forEach(other -> {
-            other.since = other.since.plus(step);
-            other.helloSentAt = null;
-        });
     }
 
     /** Returns this load balancer's member ID, or an empty string until the cluster's members are known. */

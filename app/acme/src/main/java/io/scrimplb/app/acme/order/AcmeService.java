@@ -7,7 +7,6 @@ import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -60,9 +59,6 @@ public final class AcmeService implements Feature {
 
     private final CertificateWait wait = new CertificateWait(System::nanoTime);
 
-    /** Accessed only on the event thread. */
-    private final ClockSteps clockSteps;
-
     private Instant prunedAt = Instant.EPOCH;
 
     /**
@@ -79,7 +75,6 @@ public final class AcmeService implements Feature {
         this.settings = settings;
         this.peers = peers;
 
-        this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
         this.state = new AcmeState(
                 new StateDirectory(settings.state())
                         .below("acme")
@@ -225,11 +220,8 @@ public final class AcmeService implements Feature {
 
     private void tick() {
         Instant now = state.now();
-        clockSteps.next(now, System.nanoTime()).ifPresent(step -> {
-            state.members().clockSet(step);
-            prunedAt = Instant.EPOCH;
-        });
-        if (!now.isBefore(prunedAt.plus(PRUNE_INTERVAL))) {
+
+        if (Duration.between(prunedAt, now).abs().compareTo(PRUNE_INTERVAL) >= 0) {
             prunedAt = now;
             state.saveAgain();
             state.prune();

@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import io.scrimplb.app.core.certificates.SealedBox;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.io.JsonBindingException;
@@ -100,7 +101,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<Entry>>> read() {
+    public CompletableFuture<TableSnapshot<Entry>> read() {
         List<Entry> entries = new ArrayList<>(List.of(ledgerEntry()));
         state.account().ifPresent(account -> entries.add(entry(account)));
         state.certificates().all().forEach(certificate -> entries.add(entry(certificate)));

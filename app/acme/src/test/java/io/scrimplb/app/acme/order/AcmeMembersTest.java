@@ -9,7 +9,6 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.P256;
 import java.net.InetSocketAddress;
 import java.security.PublicKey;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,8 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which load balancer orders, and whom it waits for. */
 class AcmeMembersTest {
@@ -82,21 +79,6 @@ class AcmeMembersTest {
         assertThat(members.leader(LATER)).contains("self");
         assertThat(members.awaited(LATER)).isEmpty();
         assertThat(members.nonParticipants(LATER)).containsExactly("old");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PT1H", "-PT1H"})
-    void nobodyGetsMoreOrLessPatienceWhenTheClockIsSet(String step) {
-        Duration ahead = Duration.parse(step);
-        AcmeMembers members = new AcmeMembers();
-        view(members, List.of("old", "self"), "self", NOW);
-        members.dueForHello(NOW);
-
-        members.clockSet(ahead);
-
-        assertThat(members.dueForHello(NOW.plus(ahead))).containsExactly("old");
-        assertThat(members.awaited(NOW.plus(ahead))).containsExactly("old");
-        assertThat(members.awaited(LATER.plus(ahead))).isEmpty();
     }
 
     @Test

@@ -8,7 +8,6 @@ import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.trust.P256;
 import java.net.InetAddress;
@@ -65,11 +64,7 @@ class CertificateSharingTest {
             process.peers.watch(worker, sharing::view);
             sharing.open(request ->
                     CompletableFuture.completedFuture(new PreflightCheck.Result(PreflightCheck.Outcome.OURS, "")));
-            ClockSteps steps = new ClockSteps(state.now(), worker.nanoTime());
-            worker.every(Duration.ofMillis(250), () -> {
-                steps.next(state.now(), worker.nanoTime()).ifPresent(state.members()::clockSet);
-                sharing.tick();
-            });
+            worker.every(Duration.ofMillis(250), sharing::tick);
         }
 
         void show() {

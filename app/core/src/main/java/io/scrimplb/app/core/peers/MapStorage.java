@@ -2,24 +2,38 @@ package io.scrimplb.app.core.peers;
 
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.membership.Member;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BiPredicate;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the entries of a {@link ReplicatedTable} in a map and in one file. Configure it before calling {@link #load}.
+ * Stores the entries of a {@link ReplicatedTable} in a map and in one file, one entry per line.
+ * Configure it before calling {@link #load}.
  * Afterwards, only the table's worker may change it, but any thread may read it.
  */
 public final class MapStorage<V> implements TableStorage<V> {
+    /** How long a minor change may wait for the disk; see {@link #saveLaterIf}. */
+    private static final Duration MINOR_SAVE_DELAY = Duration.ofSeconds(15);
+
+    private record Budget<V>(Predicate<V> covers, Comparator<V> newestFirst, ToIntFunction<V> size, long total) {}
+
     private final TableDefinition<V> definition;
     private final BinaryOperator<V> mergeFunction;
     private final SavedState file;
@@ -28,6 +42,12 @@ public final class MapStorage<V> implements TableStorage<V> {
     private final List<Consumer<List<V>>> listeners = new CopyOnWriteArrayList<>();
     private Predicate<V> isExpired = entry -> false;
     private Predicate<V> countsTowardsLimit = entry -> true;
+    private BiPredicate<V, V> isMinor = (before, after) -> false;
+    private final List<Budget<V>> budgets = new ArrayList<>();
+    private @Nullable TableSnapshot<V> snapshot;
+
+    /** The result of saving the latest change that was not minor. */
+    private CompletableFuture<Optional<String>> lastSave = CompletableFuture.completedFuture(Optional.empty());
 
     /**
      * @param mergeFunction combines two entries with the same key; must be commutative, associative and idempotent
@@ -56,14 +76,52 @@ public final class MapStorage<V> implements TableStorage<V> {
         countsTowardsLimit = condition;
     }
 
+    /**
+     * Bounds a group of entries, such as tombstones, by dropping the oldest.
+     *
+     * @param total the maximum sum of {@code size} over the entries that match {@code group}
+     */
+    public void keepNewest(Predicate<V> group, ToLongFunction<V> stamp, ToIntFunction<V> size, long total) {
+        budgets.add(new Budget<>(
+                group, Comparator.comparingLong(stamp).reversed().thenComparing(definition.key()), size, total));
+    }
+
+    /**
+     * Selects frequent changes whose loss in a crash does no harm. They are saved within 15 seconds, and {@link #saved}
+     * does not wait for them.
+     *
+     * @param condition receives the entry before and after the change
+     */
+    public void saveLaterIf(BiPredicate<V, V> condition) {
+        isMinor = condition;
+    }
+
     /** Adds a listener that receives the new and changed entries. The list is empty if entries have only expired. */
     public void onChange(Consumer<List<V>> listener) {
         listeners.add(listener);
     }
 
-    /** Reads the file of an earlier run, without notifying the listeners. Blocks. */
+    /** Reads the file of an earlier run, without notifying the listeners. A damaged line is skipped. Blocks. */
     public void load() {
-        mergeIntoMap(file.read(definition.codec().decoder()::decode).orElse(List.of()));
+        load(entry -> true);
+    }
+
+    /** Like {@link #load()}, but ignores the entries that fail {@code isUsable}. */
+    public void load(Predicate<V> isUsable) {
+        mergeIntoMap(file.readLines(definition.codec().decoder()::decode).stream()
+                .flatMap(List::stream)
+                .filter(isUsable)
+                .toList());
+        if (!entries.isEmpty()) {
+            file.holds(text());
+        }
+    }
+
+    private Supplier<String> text() {
+        List<V> all = List.copyOf(entries.values());
+        return () -> all.stream()
+                .map(entry -> definition.codec().encoder().apply(List.of(entry)).stripTrailing() + '\n')
+                .collect(Collectors.joining());
     }
 
     public Optional<V> get(String key) {
@@ -76,9 +134,17 @@ public final class MapStorage<V> implements TableStorage<V> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<V>>> read() {
+    public CompletableFuture<TableSnapshot<V>> read() {
+        purge();
+        if (snapshot == null) {
+            snapshot = definition.snapshot(entries.values());
+        }
+        return CompletableFuture.completedFuture(snapshot);
+    }
+
+    /** Removes the expired entries. */
+    public void purge() {
         merge(List.of());
-        return CompletableFuture.completedFuture(definition.snapshot(entries.values()));
     }
 
     @Override
@@ -93,14 +159,24 @@ public final class MapStorage<V> implements TableStorage<V> {
      */
     public void merge(List<V> received) {
         boolean anyExpired = entries.values().removeIf(isExpired);
+        boolean minor = !anyExpired && received.stream().allMatch(this::isMinorChange);
         List<V> changed = mergeIntoMap(received);
         if (anyExpired || !changed.isEmpty()) {
-            List<V> all = List.copyOf(entries.values());
-            var unused = file.save(() -> definition.codec().encoder().apply(all));
+            snapshot = null;
+            if (minor) {
+                var unused = file.save(MINOR_SAVE_DELAY, text());
+            } else {
+                lastSave = file.save(text());
+            }
             for (Consumer<List<V>> listener : listeners) {
                 listener.accept(changed);
             }
         }
+    }
+
+    private boolean isMinorChange(V entry) {
+        V known = entries.get(definition.key().apply(entry));
+        return known != null && isMinor.test(known, entry);
     }
 
     private List<V> mergeIntoMap(List<V> received) {
@@ -120,11 +196,30 @@ public final class MapStorage<V> implements TableStorage<V> {
                 changed.add(merged);
             }
         }
+        if (!changed.isEmpty()) {
+            snapshot = null;
+            budgets.forEach(this::enforce);
+        }
         return changed;
+    }
+
+    private void enforce(Budget<V> budget) {
+        List<V> group = new ArrayList<>(
+                entries.values().stream().filter(budget.covers()).toList());
+        long excess = group.stream().mapToLong(budget.size()::applyAsInt).sum() - budget.total();
+        if (excess > 0) {
+            group.sort(budget.newestFirst());
+        }
+        while (excess > 0) {
+            V oldest = group.remove(group.size() - 1);
+            entries.remove(definition.key().apply(oldest));
+            excess -= budget.size().applyAsInt(oldest);
+        }
     }
 
     @Override
     public CompletableFuture<Optional<String>> saved() {
-        return file.saved();
+        // After a failure, the file knows whether a retry has succeeded.
+        return lastSave.getNow(Optional.empty()).isPresent() ? file.saved() : lastSave;
     }
 }

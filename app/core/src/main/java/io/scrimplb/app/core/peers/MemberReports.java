@@ -70,7 +70,7 @@ public final class MemberReports<V> implements TableStorage<V> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<V>>> read() {
+    public CompletableFuture<TableSnapshot<V>> read() {
         return CompletableFuture.completedFuture(definition.snapshot(own));
     }
 

@@ -175,7 +175,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
     }
 
     private CompletableFuture<Optional<String>> store(Optional<Member> sender, List<V> entries) {
-        return exchange.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
+        return storage.merge(sender, entries).thenComposeAsync(merged -> storage.saved(), worker);
     }
 
     /**

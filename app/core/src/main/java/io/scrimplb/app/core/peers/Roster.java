@@ -2,12 +2,16 @@ package io.scrimplb.app.core.peers;
 
 import io.scrimplb.app.core.peers.RosterMessage.Entry;
 import io.scrimplb.app.core.peers.RosterMessage.State;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,8 +48,7 @@ public final class Roster implements AutoCloseable {
     static final int MAX_ENTRIES = 50;
 
     /**
-     * Defines how load balancers exchange their lists of known peers. These messages also keep the logical clocks in
-     * sync, so they are sent even when no list has changed.
+     * Defines how load balancers exchange their lists of known peers. These messages also reveal wrong clocks, so they are sent even when no list has changed.
      */
     private static final TableDefinition<RosterMessage> DEFINITION = TableDefinition.of(
                     "roster", RosterMessage.CODEC.lines(), message -> "roster")
@@ -57,17 +60,21 @@ public final class Roster implements AutoCloseable {
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
+    /** Smaller differences between clocks are harmless, and may be mere network delay. */
+    private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
+
     private record Finishing(String name, String address, BooleanSupplier runs) {}
 
     private final Peers peers;
     private final TableExchange<RosterMessage> exchange;
     private final SavedState file;
     private final Worker worker;
-    private final HybridClock clock;
+    private final InstantSource clock;
 
     // Guarded by this. The keys are cluster addresses.
     private final Map<String, Entry> entries = new TreeMap<>();
     private final Map<Entry, Worker.Scheduled> expiries = new HashMap<>();
+    private final Map<String, Duration> clocksAhead = new TreeMap<>();
 
     /** Processes that have left the cluster and may still have requests in flight, by id. */
     private final Map<String, Finishing> finishing = new HashMap<>();
@@ -79,7 +86,7 @@ public final class Roster implements AutoCloseable {
     private BooleanSupplier missesSeed = () -> false;
     private Duration drainTime = Duration.ZERO;
 
-    public Roster(Peers peers, SavedStates files, Worker worker, HybridClock clock) {
+    public Roster(Peers peers, SavedStates files, Worker worker, InstantSource clock) {
         this.peers = peers;
         this.exchange = new TableExchange<>(DEFINITION, new Storage(), peers, worker);
         this.file = files.file(
@@ -111,20 +118,33 @@ public final class Roster implements AutoCloseable {
         missesSeed = check;
     }
 
-    /** Returns the clock that timestamps all state shared between load balancers. */
-    public HybridClock clock() {
+    /** Returns the wall clock by which shared state is stamped and expires. */
+    public InstantSource clock() {
         return clock;
     }
 
     /**
-     * Returns whether the initial clock exchange with the peers is over. The exchange times out after 5 seconds. Once
-     * true, the result stays true even if more peers join.
+     * Returns the stamp for a change of shared state, in epoch milliseconds. The change with the later stamp wins.
      *
-     * <p>Shared state should not be changed until this method returns true. If the local clock is behind, a new change
-     * could look older than the value it replaces, and be discarded.
+     * @param previousMillis the stamp of the value that the change replaces, or 0. The result is always greater
      */
-    public boolean knowsClocks() {
-        return exchange.isCaughtUp();
+    public long stampAfter(long previousMillis) {
+        return Math.max(clock.millis(), previousMillis + 1);
+    }
+
+    /** Returns a warning for each load balancer in the cluster whose clock differs from ours by 5 seconds or more. */
+    public synchronized List<Problem> clockProblems() {
+        List<Problem> problems = new ArrayList<>();
+        clocksAhead.forEach((address, ahead) -> {
+            Member peer = present.get(address);
+            if (peer != null && ahead.abs().compareTo(CLOCK_TOLERANCE) >= 0) {
+                problems.add(CoreProblem.CLOCKS_DIFFER.about(
+                        displayName(peer.name(), address),
+                        ahead.abs().toSeconds(),
+                        ahead.isNegative() ? "behind" : "ahead of"));
+            }
+        });
+        return problems;
     }
 
     private synchronized void viewChanged(PeerView view) {
@@ -140,6 +160,7 @@ public final class Roster implements AutoCloseable {
         }
         present = new HashMap<>();
         view.all().forEach(member -> present.put(address(member), member));
+        clocksAhead.keySet().retainAll(present.keySet());
         view.joined().forEach(this::activate);
         // If a new member reuses a departed process's address and port, assume that the old process has exited.
         view.joined()
@@ -160,7 +181,7 @@ public final class Roster implements AutoCloseable {
     }
 
     private synchronized void received(Member from, RosterMessage message) {
-        clock.observe(address(from), message.clockMillis());
+        clocksAhead.put(address(from), Duration.ofMillis(message.clockMillis() - clock.millis()));
         message.entries().forEach(this::merge);
         if (message.drainMillis() > 0) {
             finishes(
@@ -199,10 +220,7 @@ public final class Roster implements AutoCloseable {
             entries.values().stream()
                     .filter(this::isAbsent)
                     .max(Comparator.comparing(Entry::state))
-                    .ifPresent(dropped -> {
-                        entries.remove(dropped.address());
-                        clock.forget(dropped.address());
-                    });
+                    .ifPresent(dropped -> entries.remove(dropped.address()));
         }
     }
 
@@ -236,9 +254,6 @@ public final class Roster implements AutoCloseable {
             Duration limit = entry.state() == State.STOPPED ? MAX_STOPPED : MAX_AWAY;
             expiries.computeIfAbsent(entry, first -> worker.after(limit, () -> forget(Set.of(entry.address()))));
         }
-        entries.values().stream()
-                .filter(one -> one.state() == State.FORGOTTEN && isAbsent(one))
-                .forEach(one -> clock.forget(one.address()));
     }
 
     private void send() {
@@ -246,7 +261,7 @@ public final class Roster implements AutoCloseable {
     }
 
     private synchronized RosterMessage message() {
-        return new RosterMessage(self, clock.wallMillis(), drainTime.toMillis(), List.copyOf(entries.values()));
+        return new RosterMessage(self, clock.millis(), drainTime.toMillis(), List.copyOf(entries.values()));
     }
 
     private static String address(Member member) {
@@ -433,7 +448,7 @@ public final class Roster implements AutoCloseable {
 
     private final class Storage implements TableStorage<RosterMessage> {
         @Override
-        public CompletableFuture<List<Shard<RosterMessage>>> read() {
+        public CompletableFuture<TableSnapshot<RosterMessage>> read() {
             return CompletableFuture.completedFuture(DEFINITION.snapshot(List.of(message())));
         }
 

@@ -4,11 +4,9 @@ import io.scrimplb.proxy.balance.SplitMix;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /**
  * Describes the entries of a {@link ReplicatedTable}, and how load balancers exchange them.
@@ -105,12 +103,9 @@ public record TableDefinition<V>(
         return hash;
     }
 
-    /**
-     * Returns a snapshot of {@code entries} as a single shard, suitable as the result of {@link TableStorage#read}.
-     * Each snapshot is sorted and hashed on first use. For a large table, reuse the snapshot until an entry changes.
-     */
-    public List<TableStorage.Shard<V>> snapshot(Collection<V> entries) {
-        return List.of(new ListShard<>(this, entries));
+    /** Returns a snapshot for {@link TableStorage#read}. For a large table, reuse it until an entry changes. */
+    public TableSnapshot<V> snapshot(Collection<V> entries) {
+        return new TableSnapshot<>(this, entries);
     }
 
     long fingerprint(V entry) {
@@ -138,31 +133,5 @@ public record TableDefinition<V>(
             batch.add(exported);
         }
         return batch;
-    }
-
-    private static final class ListShard<V> implements TableStorage.Shard<V> {
-        private final TableDefinition<V> definition;
-        private final List<V> entries;
-        private long digest;
-
-        ListShard(TableDefinition<V> definition, Collection<V> entries) {
-            this.definition = definition;
-            this.entries = new ArrayList<>(entries);
-        }
-
-        @Override
-        public long digest() {
-            if (digest == 0) {
-                digest = entries.stream().mapToLong(definition::fingerprint).sum();
-            }
-            return digest;
-        }
-
-        @Override
-        public Stream<V> entriesAfter(String key) {
-            entries.sort(Comparator.comparing(definition.key()));
-            return entries.stream()
-                    .dropWhile(entry -> definition.key().apply(entry).compareTo(key) <= 0);
-        }
     }
 }

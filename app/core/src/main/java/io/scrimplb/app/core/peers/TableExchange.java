@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.peers;
 
-import io.scrimplb.app.core.peers.TableStorage.Shard;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Member;
 import java.io.IOException;
@@ -22,8 +21,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,11 +30,11 @@ import org.slf4j.LoggerFactory;
  * Keeps the copies of a table equal (anti-entropy; Demers et al., "Epidemic algorithms for replicated database
  * maintenance", 1987).
  *
- * <p>Changes are pushed to the peers at once, but a push can be lost. Each load balancer therefore also sends checksums
- * (digests) of its copy at regular intervals, unless the table is empty. A peer whose own digests differ starts a
+ * <p>Changes are pushed to the peers at once, but a push can be lost. Each load balancer therefore also sends a checksum
+ * (digest) of its copy at regular intervals, unless the table is empty. A peer whose own digest differs starts a
  * comparison. Comparisons also start when a peer joins and after this process was paused.
  *
- * <p>A comparison asks for the digest of each of the peer's shards, and fetches the differing shards page by page. Each
+ * <p>A comparison asks for the peer's digest and, if it differs, fetches the table page by page. Each
  * page request lists the hashes (fingerprints) of the local entries, so that the peer sends only entries that differ. A
  * page is applied before the next is requested, so a large table cannot fill a queue.
  *
@@ -47,11 +44,8 @@ final class TableExchange<V> {
     /** Maximum number of entry hashes in one page request. This limits a request to about 20 kB. */
     private static final int MAX_FINGERPRINTS = 1_000;
 
-    /**
-     * Maximum number of entries per fetched page. Pages are kept small because all shards of a table are fetched in
-     * parallel. For example, the table of banned clients has at most 360 kB in transit.
-     */
-    private static final int MAX_PAGE_ENTRIES = 400;
+    /** Maximum number of entries per fetched page. */
+    private static final int MAX_PAGE_ENTRIES = 1_000;
 
     /** The minimum number of times to send an unanswered request before timing out. */
     private static final int ATTEMPTS = 20;
@@ -62,25 +56,23 @@ final class TableExchange<V> {
     private static final Logger log = LoggerFactory.getLogger(TableExchange.class);
 
     /**
-     * A request for the checksums of a peer's shards.
+     * A request for the checksum of a peer's table.
      *
      * @param mutual whether the peer should also fetch the requester's entries. This is needed after a disconnection
      *     that the peer may not have noticed
      */
     private record DigestRequest(boolean mutual) {}
 
-    private record Digests(List<Long> shards) {}
+    private record Digest(long value) {}
 
     /**
      * Asks a peer for the entries that we are missing in a range of keys.
      *
      * @param after the range starts after this key
-     * @param last the last key in the range, or empty to continue to the end of the shard
+     * @param last the last key in the range, or empty to continue to the end of the table
      * @param known the hashes of the entries that we already have
-     * @param summed if true, {@code known} holds one checksum for the whole range. The peer then answers only whether
-     *     its own checksum matches
      */
-    private record PageRequest(int shard, String after, String last, List<Long> known, boolean summed) {
+    private record PageRequest(String after, String last, List<Long> known) {
         PageRequest {
             if (known.size() > MAX_FINGERPRINTS) {
                 throw new IllegalArgumentException("too many fingerprints");
@@ -91,7 +83,7 @@ final class TableExchange<V> {
     /**
      * The entries that a peer returns for one request.
      *
-     * @param last the key after which the next page starts, or empty at the end of the shard
+     * @param last the key after which the next page starts, or empty at the end of the table
      */
     private record Page<V>(String last, List<V> entries) {}
 
@@ -100,8 +92,8 @@ final class TableExchange<V> {
     private final Peers peers;
     private final Worker worker;
     private final Topic<List<V>> pushes;
-    private final Topic<Digests> offers;
-    private final Question<DigestRequest, Digests> digestQuestion;
+    private final Topic<Digest> offers;
+    private final Question<DigestRequest, Digest> digestQuestion;
     private final Question<PageRequest, Page<V>> pageQuestion;
     private final CompletableFuture<Boolean> firstCatchUp = new CompletableFuture<>();
 
@@ -154,8 +146,8 @@ final class TableExchange<V> {
         Duration resendInterval =
                 Collections.min(List.of(definition.timing().timeout().dividedBy(ATTEMPTS), MAX_RESEND_INTERVAL));
         this.pushes = peers.topic(name, definition.codec());
-        this.offers = peers.topic(name + "-offer", Codec.of(Digests.class));
-        this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digests.class))
+        this.offers = peers.topic(name + "-offer", Codec.of(Digest.class));
+        this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digest.class))
                 .withResendInterval(resendInterval);
         this.pageQuestion = new Question<>(
                         name + "-page", Codec.of(PageRequest.class), new Codec<>(this::encode, this::decode))
@@ -185,7 +177,7 @@ final class TableExchange<V> {
         readiness = gate;
         pushes.subscribe(worker, this::receivePush);
         offers.subscribe(worker, this::receiveOffer);
-        peers.answerLater(digestQuestion, worker, this::answerDigests);
+        peers.answerLater(digestQuestion, worker, this::answerDigest);
         peers.answerLater(pageQuestion, worker, this::answerPage);
         peers.watch(Runnable::run, this::viewChanged);
     }
@@ -201,18 +193,8 @@ final class TableExchange<V> {
 
     private void receivePush(Member sender, List<V> entries) {
         if (accepts(sender)) {
-            var unused = merge(Optional.of(sender), entries);
+            var unused = storage.merge(Optional.of(sender), entries);
         }
-    }
-
-    /**
-     * Merges entries into the storage, then starts or stops the timer that sends the table's checksums to the peers.
-     * (An empty table needs no such timer.) Must be called on the worker.
-     */
-    CompletableFuture<?> merge(Optional<Member> sender, List<V> entries) {
-        CompletableFuture<?> inForce = storage.merge(sender, entries);
-        updateOfferTimer();
-        return inForce;
     }
 
     void push(List<V> entries) {
@@ -329,7 +311,7 @@ final class TableExchange<V> {
     }
 
     private void updateOfferTimer() {
-        boolean needed = !others.isEmpty() && !storage.isDormant();
+        boolean needed = !others.isEmpty();
         if (needed && offerTimer == null) {
             offerTimer = worker.every(definition.timing().interval(), this::repair);
         } else if (!needed && offerTimer != null) {
@@ -340,56 +322,52 @@ final class TableExchange<V> {
 
     private void repair() {
         others.stream().filter(peer -> silent.contains(peer.id())).forEach(this::compareWith);
-        withShards(this::offer);
-        updateOfferTimer();
+        withSnapshot(this::offer);
     }
 
-    private void offer(List<Shard<V>> shards) {
+    private void offer(TableSnapshot<V> snapshot) {
         if (definition.fetch() == TableDefinition.Fetch.EVERYTHING) {
             // This table is always transferred in full. Sending checksums first would save nothing, so send the entries
             // right away.
-            shards.forEach(shard -> push(shard.entriesAfter("").toList()));
-        } else if (shards.stream().anyMatch(shard -> shard.digest() != 0)) {
-            offers.send(peers.otherIds().stream().filter(storage::isSharedWith).toList(), digestsOf(shards));
+            push(snapshot.entriesAfter("").toList());
+        } else if (snapshot.digest() != 0) {
+            offers.send(
+                    peers.otherIds().stream().filter(storage::isSharedWith).toList(), new Digest(snapshot.digest()));
         }
     }
 
     /**
-     * Fetches a peer's entries if its checksums differ from ours.
+     * Fetches a peer's entries if its checksum differs from ours.
      *
-     * <p>A match deliberately does not mark our table as up to date. The checksums could be old, for example if this
+     * <p>A match deliberately does not mark our table as up to date. The checksum could be old, for example if this
      * process has been suspended.
      */
-    private void receiveOffer(Member sender, Digests offered) {
-        withShards(local -> {
+    private void receiveOffer(Member sender, Digest offered) {
+        withSnapshot(local -> {
             boolean known = definition.fetch() == TableDefinition.Fetch.NEW_DIFFERENCES
-                    ? hasFetched(sender, offered.shards())
-                    : offered.equals(digestsOf(local));
+                    ? hasFetched(sender, offered.value())
+                    : offered.value() == local.digest();
             if (!known && others.contains(sender)) {
                 compareWith(sender);
             }
         });
     }
 
-    private boolean hasFetched(Member peer, List<Long> digests) {
+    private boolean hasFetched(Member peer, long digest) {
         Comparison previous = completed.get(peer.id());
-        return previous != null && previous.digests.equals(digests);
-    }
-
-    private Digests digestsOf(List<Shard<V>> shards) {
-        return new Digests(shards.stream().map(Shard::digest).toList());
+        return previous != null && previous.digest == digest;
     }
 
     /**
      * Reads the table from its storage, and then runs {@code task} with the result on the worker. The worker logs any
      * failure.
      */
-    private void withShards(Consumer<List<Shard<V>>> task) {
-        CompletableFuture<List<Shard<V>>> shards = storage.read();
-        if (shards.isDone()) {
-            task.accept(shards.join());
+    private void withSnapshot(Consumer<TableSnapshot<V>> task) {
+        CompletableFuture<TableSnapshot<V>> snapshot = storage.read();
+        if (snapshot.isDone()) {
+            task.accept(snapshot.join());
         } else {
-            var unused = shards.whenComplete((result, failure) -> worker.execute(() -> task.accept(shards.join())));
+            var unused = snapshot.whenComplete((result, failure) -> worker.execute(() -> task.accept(snapshot.join())));
         }
     }
 
@@ -433,13 +411,13 @@ final class TableExchange<V> {
         }
     }
 
-    /** Applies a function to the current shards, on the worker. */
-    private <T> CompletableFuture<T> read(Function<List<Shard<V>>, T> reader) {
-        CompletableFuture<List<Shard<V>>> shards = storage.read();
-        return shards.isDone() ? shards.thenApply(reader) : shards.thenApplyAsync(reader, worker);
+    /** Applies a function to the current snapshot, on the worker. */
+    private <T> CompletableFuture<T> read(Function<TableSnapshot<V>, T> reader) {
+        CompletableFuture<TableSnapshot<V>> snapshot = storage.read();
+        return snapshot.isDone() ? snapshot.thenApply(reader) : snapshot.thenApplyAsync(reader, worker);
     }
 
-    private CompletableFuture<Digests> answerDigests(Member requester, DigestRequest request) {
+    private CompletableFuture<Digest> answerDigest(Member requester, DigestRequest request) {
         if (!storage.isSharedWith(requester.id())) {
             return Peers.noAnswer();
         }
@@ -450,7 +428,7 @@ final class TableExchange<V> {
         } else if (request.mutual() && others.contains(requester)) {
             compareWith(requester);
         }
-        return read(this::digestsOf);
+        return read(snapshot -> new Digest(snapshot.digest()));
     }
 
     private CompletableFuture<Page<V>> answerPage(Member requester, PageRequest request) {
@@ -458,16 +436,11 @@ final class TableExchange<V> {
             return Peers.noAnswer();
         }
         Set<Long> known = new HashSet<>(request.known());
-        return read(shards -> {
-            Stream<V> range = shards.get(request.shard())
-                    .entriesAfter(request.after())
+        return read(snapshot -> {
+            Stream<V> range = snapshot.entriesAfter(request.after())
                     .takeWhile(entry -> request.last().isEmpty()
                             || definition.key().apply(entry).compareTo(request.last()) <= 0);
-            if (request.summed()) {
-                boolean equal =
-                        known.contains(range.mapToLong(definition::fingerprint).sum());
-                return new Page<>(equal ? request.last() : request.after(), List.of());
-            }
+
             List<V> missing = range.filter(entry -> !known.contains(definition.fingerprint(entry)))
                     .limit(MAX_PAGE_ENTRIES)
                     .toList();
@@ -498,8 +471,7 @@ final class TableExchange<V> {
     private final class Comparison {
         private final Member peer;
         private final long startMillis = worker.millis();
-        private List<Long> digests = List.of();
-        private int unfinishedShards;
+        private long digest;
 
         Comparison(Member peer) {
             this.peer = peer;
@@ -507,10 +479,10 @@ final class TableExchange<V> {
 
         void start(boolean mutual) {
             running.put(peer.id(), this);
-            runStep(() -> askForDigests(mutual));
+            runStep(() -> askForDigest(mutual));
         }
 
-        private void askForDigests(boolean mutual) {
+        private void askForDigest(boolean mutual) {
             // A peer that ignored our last request may not have this table at all. Turn off retries for that peer,
             // unless our readiness depends on the table.
             boolean once = readiness == null && silent.contains(peer.id());
@@ -518,69 +490,49 @@ final class TableExchange<V> {
                     once ? digestQuestion.withResendInterval(Duration.ZERO) : digestQuestion,
                     new DigestRequest(mutual),
                     answer -> {
-                        digests = answer.shards();
+                        digest = answer.value();
                         if (isStale()) {
                             // This process was paused and may have missed changes. Stay "not ready" until this peer's
                             // entries have arrived.
                             awaited.add(peer.id());
                         }
-                        if (digests.stream().allMatch(digest -> digest == 0)) {
+                        if (digest == 0) {
                             complete();
                         } else {
-                            continueAfter(storage.read(), this::fetchShards);
+                            continueAfter(storage.read(), this::fetch);
                         }
                     });
         }
 
-        private void fetchShards(List<Shard<V>> local) {
-            List<Integer> needed = IntStream.range(0, Math.min(local.size(), digests.size()))
-                    .filter(index -> needsShard(digests.get(index), local.get(index)))
-                    .boxed()
-                    .toList();
-            unfinishedShards = needed.size();
-            needed.forEach(index -> fetchPage(index, local.get(index), "", true));
-            if (needed.isEmpty()) {
+        private void fetch(TableSnapshot<V> local) {
+            boolean needed = switch (definition.fetch()) {
+                case DIFFERENCES -> digest != local.digest();
+                case NEW_DIFFERENCES -> digest != local.digest() && !hasFetched(peer, digest);
+                case EVERYTHING -> true;
+            };
+            if (needed) {
+                fetchPage(local, "");
+            } else {
                 complete();
             }
         }
 
-        private boolean needsShard(long digest, Shard<V> local) {
-            return digest != 0
-                    && switch (definition.fetch()) {
-                        case DIFFERENCES -> digest != local.digest();
-                        case NEW_DIFFERENCES -> digest != local.digest() && !hasFetched(peer, digests);
-                        case EVERYTHING -> true;
-                    };
-        }
-
-        /**
-         * Fetches the next page of a shard from the peer.
-         *
-         * @param mayBeEqual true to start by comparing one checksum for the whole page. This saves traffic in a large
-         *     shard, where most pages are already identical
-         */
-        private void fetchPage(int index, Shard<V> local, String after, boolean mayBeEqual) {
+        private void fetchPage(TableSnapshot<V> local, String after) {
             List<V> known = definition.fetch() == TableDefinition.Fetch.EVERYTHING
                     ? List.of()
                     : local.entriesAfter(after).limit(MAX_FINGERPRINTS).toList();
             String last = known.size() < MAX_FINGERPRINTS ? "" : lastKey(known);
-            boolean summed = mayBeEqual && !known.isEmpty() && !after.equals(last);
-            LongStream fingerprints = known.stream().mapToLong(definition::fingerprint);
-            List<Long> sent =
-                    summed ? List.of(fingerprints.sum()) : fingerprints.boxed().toList();
-            ask(pageQuestion, new PageRequest(index, after, last, sent, summed), page -> {
-                if (summed && page.last().equals(after)) {
-                    fetchPage(index, local, after, false);
-                    return;
-                }
+            List<Long> fingerprints =
+                    known.stream().map(definition::fingerprint).toList();
+            ask(pageQuestion, new PageRequest(after, last, fingerprints), page -> {
                 if (!page.entries().isEmpty() && !accepts(peer)) {
                     retryUntilTrusted();
                     return;
                 }
-                continueAfter(merge(Optional.of(peer), page.entries()), merged -> {
+                continueAfter(storage.merge(Optional.of(peer), page.entries()), merged -> {
                     if (page.last().compareTo(after) > 0) {
-                        fetchPage(index, local, page.last(), page.last().equals(last));
-                    } else if (--unfinishedShards == 0) {
+                        fetchPage(local, page.last());
+                    } else {
                         complete();
                     }
                 });

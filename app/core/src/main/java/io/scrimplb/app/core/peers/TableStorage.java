@@ -4,30 +4,15 @@ import io.scrimplb.membership.Member;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * The local copy of a {@link ReplicatedTable}. Use {@link MapStorage} unless the entries already live in another data
  * structure. All methods are called on the table's worker; the futures may complete on any thread.
  */
 public interface TableStorage<V> {
-    /**
-     * A part of the table with its own checksum. Load balancers compare these checksums, and fetch only from the shards
-     * that differ. Used only on the table's worker.
-     */
-    interface Shard<V> {
-        /** Returns a checksum of the entries, which is 0 if there are none. */
-        long digest();
 
-        /** Returns the entries whose key is greater than {@code key}, in ascending order of their keys. */
-        Stream<V> entriesAfter(String key);
-    }
-
-    /**
-     * Returns the current entries, divided into shards. Implementations usually call {@link TableDefinition#snapshot}.
-     * Load balancers compare their tables shard by shard, so a key must fall into the same shard on all of them.
-     */
-    CompletableFuture<List<Shard<V>>> read();
+    /** Returns the current entries; see {@link TableDefinition#snapshot}. */
+    CompletableFuture<TableSnapshot<V>> read();
 
     /**
      * Merges entries into the local copy, and starts saving it. Entries can arrive repeatedly and in any order. The
@@ -44,14 +29,6 @@ public interface TableStorage<V> {
      */
     default CompletableFuture<Optional<String>> saved() {
         return CompletableFuture.completedFuture(Optional.empty());
-    }
-
-    /**
-     * Returns whether the storage is empty and will stay empty until {@link #merge} is called. While this is true, the
-     * table skips its periodic comparison with the peers, so an unused feature needs no thread.
-     */
-    default boolean isDormant() {
-        return false;
     }
 
     /**

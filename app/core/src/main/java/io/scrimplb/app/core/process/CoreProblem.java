@@ -51,6 +51,12 @@ public enum CoreProblem implements ProblemCode {
             "{machine} cannot save its state",
             "{file} cannot be written: {error}. As a result, {consequence}.",
             "Check the free space and the permissions of the state directory.")),
+    CLOCKS_DIFFER(warning(
+            "clock",
+            "The clocks of {name} and {machine} differ",
+            "The clock of {name} is {seconds} s {direction} the clock of {machine}. An earlier change may"
+                    + " overwrite a later one, and bans and leases may end at the wrong time.",
+            "Run 'timedatectl set-ntp true' on both machines.")),
     PROBLEM_LIST_INCOMPLETE(warning(
             "status",
             "Some problems on {machine} cannot be listed",

@@ -20,8 +20,7 @@ import java.util.Optional;
  *     parents
  * @param content a JSON object, or empty if the document was deleted
  * @param author the name of the token or program that made the change
- * @param time the time of the change, to the millisecond. It comes from the database or the {@link
- *     io.scrimplb.app.core.peers.HybridClock}
+ * @param time the time of the change, to the millisecond. It is later than the time of the parents
  * @param comment the reason for the change; may be empty
  */
 public record Revision(

@@ -19,7 +19,7 @@ final class Notices implements Feature {
 
     private final MapStorage<Notice> storage;
     private final ReplicatedTable<Notice> table;
-    private final HybridClock clock;
+    private final Roster roster;
     private final Worker worker;
 
     Notices(Peers peers, Roster roster, SavedStates files, Worker worker) {
@@ -28,7 +28,7 @@ final class Notices implements Feature {
         var file = files.file("notices.jsonl", "after a restart, the notices are forgotten");
         this.storage = new MapStorage<>(definition, BinaryOperator.maxBy(order), file, MAX_NOTICES);
         this.table = new ReplicatedTable<>(definition, storage, peers, roster, worker);
-        this.clock = roster.clock();
+        this.roster = roster;
         this.worker = worker;
     }
 
@@ -43,7 +43,7 @@ final class Notices implements Feature {
     }
 
     CompletableFuture<Replication> post(String subject, String text) {
-        long timestamp = clock.after(get(subject).map(Notice::timestamp).orElse(0L));
+        long timestamp = roster.stampAfter(get(subject).map(Notice::timestamp).orElse(0L));
         List<Notice> change = List.of(new Notice(subject, text, timestamp));
         return worker.submit(() -> table.put(change, Duration.ofSeconds(3))).thenCompose(result -> result);
     }

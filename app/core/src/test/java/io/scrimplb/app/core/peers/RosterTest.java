@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.within;
 
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
 import io.scrimplb.membership.Member;
@@ -12,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -184,65 +182,23 @@ final class RosterTest {
     }
 
     @Test
-    void aSlowClockKeepsThePaceOfTheOthersInAPartition() {
-        b.skew = -TEN_MINUTES;
-        settle();
-        fleet.partition(List.of(b));
-        settle();
-        long earlier = roster(a).clock().after(0);
-        fleet.run(1_000);
-
-        assertThat(roster(b).clock().after(0)).isCloseTo(earlier + 1_000, within(100L));
-    }
-
-    @Test
-    void aNewcomerLearnsTheClocksAlsoIfTheFirstMessagesAreLost() {
-        b.kill();
-        settle();
-        b.skew = -TEN_MINUTES;
-        fleet.network.delayViews((id, view) -> view.run());
-        fleet.loss = 1;
-        b.start();
-        fleet.run(100);
-        assertThat(roster(b).knowsClocks()).isFalse();
-        assertThat(roster(a).knowsClocks()).as("one that was there before").isTrue();
-
-        fleet.loss = 0;
-        fleet.run(300);
-
-        assertThat(roster(b).knowsClocks()).isTrue();
-        assertThat(roster(b).clock().after(0)).isCloseTo(a.process().clock.millis(), within(100L));
-    }
-
-    @Test
-    void aNewcomerAsksASilentLoadBalancerForFiveSecondsOnly() {
-        b.kill();
-        settle();
-        fleet.network.delayViews((id, view) -> view.run());
-        fleet.network.lose(message -> message.from().startsWith(c.name));
-        b.start();
-        fleet.run(4_000);
-        assertThat(roster(b).knowsClocks()).isFalse();
-        fleet.run(1_100);
-        assertThat(roster(b).knowsClocks()).isTrue();
-
-        AtomicInteger messages = new AtomicInteger();
-        fleet.network.tap(message -> messages.incrementAndGet());
-        fleet.run(5_000);
-
-        assertThat(messages).hasValue(0);
-    }
-
-    @Test
-    void aFastClockCountsUntilItIsCorrectedAndATimestampOutranksWhatWasKnown() {
+    void aWrongClockIsReportedUntilItIsSetAndDoesNotAffectOurStamps() {
         b.skew = TEN_MINUTES;
         settle();
-        long ahead = roster(a).clock().after(0);
-        assertThat(ahead).isCloseTo(b.process().clock.millis(), within(100L));
+        assertThat(roster(a).clockProblems())
+                .singleElement()
+                .satisfies(problem -> assertThat(problem.message()).contains("lb-b is 599 s ahead of"));
+        assertThat(roster(a).stampAfter(0)).isEqualTo(a.process().clock.millis());
 
-        b.skew = 0;
+        b.skew = 3_000;
         settle();
-        assertThat(roster(a).clock().after(0)).isEqualTo(a.process().clock.millis());
-        assertThat(roster(a).clock().after(ahead)).isGreaterThan(ahead);
+        assertThat(roster(a).clockProblems()).isEmpty();
+    }
+
+    @Test
+    void aStampIsLaterThanThePreviousOneEvenIfThatIsInTheFuture() {
+        long future = a.process().clock.millis() + TEN_MINUTES;
+
+        assertThat(roster(a).stampAfter(future)).isEqualTo(future + 1);
     }
 }

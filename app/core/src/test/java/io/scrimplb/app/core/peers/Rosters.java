@@ -13,8 +13,7 @@ public final class Rosters {
     /** An open roster that follows the views. It has no thread, sends nothing and writes no file. */
     public static Roster of(Peers peers) {
         var files = new SavedStates(new StateDirectory(Path.of("target", "no-state")), name -> new ManualWorker());
-        Roster roster =
-                new Roster(peers, files, new ManualWorker(), new HybridClock(Clock.systemUTC(), System::nanoTime));
+        Roster roster = new Roster(peers, files, new ManualWorker(), Clock.systemUTC());
         roster.open();
         return roster;
     }

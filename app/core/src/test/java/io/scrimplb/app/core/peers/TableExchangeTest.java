@@ -53,7 +53,7 @@ final class TableExchangeTest {
         }
 
         @Override
-        public CompletableFuture<List<Shard<Row>>> read() {
+        public CompletableFuture<TableSnapshot<Row>> read() {
             return rows.read();
         }
 

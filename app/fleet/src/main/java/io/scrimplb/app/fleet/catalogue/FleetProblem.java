@@ -207,12 +207,7 @@ public enum FleetProblem implements ProblemCode {
             "orchestrator",
             "{group} still has a machine",
             "The group is no longer scaled, so {host} will not be removed automatically and may still" + " cost money.",
-            "Remove the machine at its provider, or configure the group again.")),
-    SERVED_CERTIFICATES_INVALID(warning(
-            "certificates of",
-            "{name} serves unsuitable certificates",
-            "{findings}",
-            "Run 'scrimp doctor' on that load balancer."));
+            "Remove the machine at its provider, or configure the group again."));
 
     private final Definition definition;
 

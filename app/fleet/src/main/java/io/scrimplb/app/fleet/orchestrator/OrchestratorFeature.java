@@ -68,7 +68,7 @@ public final class OrchestratorFeature implements Feature {
         context.addResources(List.of(
                 new Resource("GET", PATH, Access.READ, request -> show()),
                 new Resource("POST", PATH + "/forget", Access.OPERATE, request -> forget())));
-        List.of(OrchestratorTopics.LOAD_REQUEST, OrchestratorTopics.NAMES_REQUEST, OrchestratorTopics.RETIRE)
+        List.of(OrchestratorTopics.LOAD_REQUEST, OrchestratorTopics.RETIRE)
                 .forEach(topic -> balancer.peers().onDemand(topic, this::startAgent));
     }
 

@@ -49,48 +49,11 @@ public enum DoctorFinding implements ProblemCode {
             "Port {port} is not available",
             "The port is needed for {purpose}, but this user is not allowed to bind it.",
             "Run Scrimp as root, or set 'sysctl net.ipv4.ip_unprivileged_port_start={number}'.")),
-    PORTS_REACHABLE(passed("ports", "{peer} can reach {ports}.")),
-    PORTS_NOT_VERIFIED(unknown(
-            "ports",
-            "This machine listens on {ports}. Firewalls were not tested, because that requires a second load balancer.",
-            "")),
+    PORTS_NOT_VERIFIED(unknown("ports", "This machine listens on {ports}. Firewalls were not tested.", "")),
     UDP_PORTS_NOT_VERIFIED(unknown(
             "ports",
             "This machine listens on UDP {ports}.",
             "Allow UDP in the firewalls of this machine and its network, and test with a real client.")),
-    PEER_NOT_RESPONDING(unknown("ports", "{peer} does not answer, so the ports could not be tested from there.", "")),
-    PORTS_FILTERED(error(
-            "ports",
-            "{peer} cannot reach {ports}",
-            "This machine is listening, but connection attempts time out.",
-            "Allow this TCP traffic in the firewalls of this machine and its network.")),
-    PORTS_REJECTED(error(
-            "ports",
-            "{peer} cannot reach {ports}",
-            "This machine is listening, but the connection is rejected.",
-            "Allow this TCP traffic in the firewalls of this machine and its network.")),
-    HTTP3_REACHABLE(passed("ports", "UDP port {port} (HTTP/3) is open, and {peer} reaches it.")),
-    HTTP3_IN_USE(passed(
-            "ports", "UDP port {port} (HTTP/3) is open, and clients from the Internet have reached it since startup.")),
-    HTTP3_NOT_VERIFIED(unknown(
-            "ports",
-            "UDP port {port} (HTTP/3) is open here, but no client from the Internet has reached it"
-                    + " since startup. A firewall might be blocking it.",
-            "Visit the site in a browser and check again. If the result is the same, open this UDP port in the"
-                    + " firewalls of this machine and its network.")),
-    HTTP3_BLOCKED(warning(
-            "ports",
-            "{peer} cannot reach UDP port {port} (HTTP/3)",
-            "This machine is listening, so a firewall is probably blocking the port. Clients that"
-                    + " cannot reach it fall back to TCP.",
-            "Open this UDP port in the firewalls of this machine and its network.")),
-    CLOCKS_AGREE(passed("clock", "This machine's clock agrees with the clock on {peer}.")),
-    CLOCK_NOT_VERIFIED(unknown("clock", "There is no other load balancer to compare the time with.", "")),
-    CLOCKS_DIFFER(error(
-            "clock",
-            "The clock of {peer} is {seconds} s {direction} this machine's clock",
-            "Certificates, tokens and configuration changes may take effect too early or too late.",
-            "Turn on NTP on both machines (timedatectl set-ntp true).")),
     SEED_FROM_FUTURE(warning(
             "clock",
             "The clocks differ",

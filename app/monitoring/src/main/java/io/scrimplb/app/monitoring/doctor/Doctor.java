@@ -175,10 +175,11 @@ public final class Doctor {
                     "definitions",
                     "scrimp add",
                     "the configuration file or --app" -> EndpointCheck.NAME;
-            case "certificates", "certificates of", "certificate", "acme" -> CertificateCheck.NAME;
+            case "certificates", "certificate", "acme" -> CertificateCheck.NAME;
             case "login", "console" -> AuthCheck.NAME;
+            case "clock" -> kind;
             case "webhook" -> ALERTS;
-            case "configuration file", "configuration conflict", "restart", "shared configuration" -> "configuration";
+            case "configuration file", "restart", "shared configuration" -> "configuration";
             case "state-dir", "access log" -> DiskCheck.NAME;
             case CLUSTER, "cluster-secret", "load balancer", "link", "seeds", "parents" -> CLUSTER;
             default -> "machines";

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -10,6 +11,7 @@ import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.monitoring.report.FleetView;
+import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
@@ -48,14 +50,15 @@ public record LoadBalancerChecks(
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
 
-    public Doctor doctor(PeerProbe others, SeedCheck seeds, FeatureContext features) {
+    public Doctor doctor(SeedCheck seeds, FeatureContext features) {
         return new Doctor(
                 () -> fleet.problems().stream().map(ProblemEntry::toProblem).toList(),
                 () -> List.of(
                         new Check(
                                 Doctor.CLUSTER,
                                 () -> List.of(machines(members.get().members()))),
-                        new Check("ports", () -> ports(new PortCheck(others, Version.current()))),
+                        new Check("ports", this::ports),
+                        new Check("versions", this::versions),
                         new Check(SeedCheck.NAME, seeds::run),
                         new Check(EndpointCheck.NAME, this::applications),
                         new Check(AuthCheck.NAME, this::auth),
@@ -138,9 +141,25 @@ public record LoadBalancerChecks(
                         : DoctorFinding.WEBHOOKS_WORKING.of());
     }
 
-    private List<Problem> ports(PortCheck check) {
-        return check.run(
-                status.get().listeners(), members.get().self().address().getPort(), Http3Check.of(proxy));
+    private List<Problem> ports() {
+        return PortCheck.run(
+                status.get().listeners(), members.get().self().address().getPort());
+    }
+
+    private List<Problem> versions() {
+        PeerView view = PeerView.of(members.get(), List.of());
+        String own = Version.current();
+        List<Problem> findings = new ArrayList<>();
+        for (HostReport.Entry host : fleet.hosts()) {
+            String name = view.displayNames().get(host.id());
+            if (name != null && !host.id().equals(view.self().id())) {
+                findings.add(
+                        host.version().equals(own)
+                                ? DoctorFinding.VERSIONS_AGREE.of(name, own)
+                                : DoctorFinding.VERSIONS_DIFFER.of(name, host.version(), own));
+            }
+        }
+        return findings;
     }
 
     private List<Problem> applications() {

@@ -23,7 +23,6 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.feature.FeatureOrder;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
@@ -53,7 +52,7 @@ import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.health.SharedHealthChecks;
 import io.scrimplb.app.routing.lease.LeaseService;
-import io.scrimplb.app.routing.lease.SavedLeases;
+import io.scrimplb.app.routing.lease.LeaseTable;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.Registry;
@@ -157,7 +156,7 @@ public final class BalancerCore {
 
         // ---- The cluster
         this.files = new SavedStates(state, Worker::named);
-        this.roster = new Roster(peers, files, Worker.named("roster"), new HybridClock(clock, System::nanoTime));
+        this.roster = new Roster(peers, files, Worker.named("roster"), clock);
         var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
         this.cluster = new ClusterMembership(
                 loaded,
@@ -223,12 +222,15 @@ public final class BalancerCore {
         var leases = new LeaseService(
                 control,
                 proxy.healthChecks(),
-                new SavedLeases(files, mark, clock),
-                peers,
-                roster,
-                () -> cluster.address().getAddress(),
-                Worker.named("leases"),
-                heapBytes);
+                new LeaseTable(
+                        files,
+                        mark,
+                        peers,
+                        roster,
+                        () -> cluster.address().getAddress(),
+                        Worker.named("leases"),
+                        heapBytes),
+                peers);
         var revocations = new Revocations(access::admits, control, leases, proxy);
         var tenantDomains = new TenantDomains(credentials, access.directory(), domains -> {
             var unused = control.change(changing -> changing.tokenDomains(domains));

@@ -105,9 +105,7 @@ public final class ClusterMembership implements Feature {
         context.addProblems(this::problems);
         roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
         roster.open();
-        context.addCatchUpCheck(() -> roster.knowsClocks()
-                ? List.of()
-                : List.of("the other load balancers have not reported their current time yet"));
+        context.addProblems(roster::clockProblems);
         context.addListener(peers);
         peers.watch(
                 Runnable::run,

@@ -3,9 +3,7 @@ package io.scrimplb.app.routing.lease;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.Topic;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.ApplicationVersion;
@@ -26,11 +24,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,21 +63,13 @@ public final class LeaseService implements Feature {
      */
     private static final Duration STORE_WAIT = Duration.ofSeconds(3);
 
-    /**
-     * Maximum length of an encoded lease. A lease must fit into one cluster message, with room to spare for the header.
-     */
-    private static final int MAX_LEASE_CHARS = Topic.MAX_CHARS - 100;
-
     private final ControlLoop control;
     private final HealthChecks checks;
     private final LeaseViews views;
     private final LeaseTable table;
-    private final LeaseStorage storage;
-    private final ReplicatedTable<LeaseEntry> replicated;
     private final Peers peers;
     private final Topic<List<LeaseViews.PassedCheck>> passedChecks;
     private final Worker worker;
-    private final Supplier<InetAddress> ownAddress;
     private volatile List<LeasedEndpoint> restored = List.of();
     /**
      * Changes that have not yet taken effect locally, by lease ID. This field and the following fields are accessed
@@ -95,31 +83,15 @@ public final class LeaseService implements Feature {
     /** The result of a change, together with its replication status. */
     public record Stored<T>(T result, Replication replication) {}
 
-    /**
-     * @param ownAddress supplies the address at which peers reach this host; not called before {@link #start}
-     * @param applicationHeapBytes the heap budget for announced applications
-     */
-    public LeaseService(
-            ControlLoop control,
-            HealthChecks checks,
-            SavedLeases saved,
-            Peers peers,
-            Roster roster,
-            Supplier<InetAddress> ownAddress,
-            Worker worker,
-            long applicationHeapBytes) {
+    public LeaseService(ControlLoop control, HealthChecks checks, LeaseTable table, Peers peers) {
         this.control = control;
         this.checks = checks;
-        this.views = new LeaseViews(checks);
-        LeaseCodec codec = new LeaseCodec();
-        this.table = new LeaseTable(new Applied(), roster.clock(), codec::length, applicationHeapBytes);
-        this.storage = new LeaseStorage(table, codec, saved, this::reached, worker);
-        this.replicated = new ReplicatedTable<>(storage.definition(), storage, peers, roster, worker);
+        this.table = table;
+        this.views = new LeaseViews(checks, table);
         this.peers = peers;
         this.passedChecks = peers.topic(
                 "lease-checks", Codec.of(LeaseViews.PassedCheck.class).lines());
-        this.ownAddress = ownAddress;
-        this.worker = worker;
+        this.worker = table.worker();
     }
 
     /**
@@ -129,12 +101,11 @@ public final class LeaseService implements Feature {
     @Override
     public void start() {
         restored = worker.submit(this::restore).join();
-        passedChecks.subscribe(worker, (from, passed) -> views.received(passed, table, worker.nanoTime()));
-        replicated.open();
+        passedChecks.subscribe(worker, (from, passed) -> views.received(passed, worker.nanoTime()));
     }
 
     private List<LeasedEndpoint> restore() {
-        storage.load();
+        table.open(new Applied());
         opened = true;
         return table.leases().stream().map(Lease::endpoint).toList();
     }
@@ -148,10 +119,7 @@ public final class LeaseService implements Feature {
 
     /** Ends the leases whose token fails {@code check}, and rejects such leases from now on. Does not block. */
     public void admitOnly(Predicate<MemberFacts> check) {
-        worker.execute(() -> {
-            table.admitOnly(check, worker.nanoTime());
-            storage.changed();
-        });
+        worker.execute(() -> table.admitOnly(check));
     }
 
     /**
@@ -165,33 +133,22 @@ public final class LeaseService implements Feature {
             if (!opened) {
                 // It is too early to accept leases, for two reasons. Lease IDs need this member's address. Also, the
                 // leases of the previous run have not been restored yet.
-                throw refused("this load balancer is still starting; try again", true);
+                throw new LeaseException("this load balancer is still starting; try again", true);
             }
             LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
-            List<LeaseEntry> sample = List.of(new Lease(wanted, request.length(), 0, request.by(), 0));
-            if (storage.definition().codec().encoder().apply(sample).length() > MAX_LEASE_CHARS) {
-                throw refused(
-                        "the application has too many settings for one announcement; use fewer domains,"
-                                + " paths or filters",
-                        false);
-            }
-            Lease lease = table.renew(wanted, request.length(), request.by(), worker.nanoTime())
-                    .orElseThrow(() -> refused(
-                            "there is no room for this announcement, because the existing ones are too numerous or"
-                                    + " too large; remove unused announcements, make the remaining ones smaller, or raise"
-                                    + " limits.memory and any container memory limit on the load balancer",
-                            true));
+            Lease lease = table.grant(wanted, request.length(), request.by());
             boolean known = before != null && before.endpoint().equals(wanted);
-            Duration timeout = known && storage.saved().isDone() ? CHECK_AGAIN : STORE_WAIT;
-            return tried(lease, known).thenCombine(replicated.put(List.of(lease), timeout), Stored::new);
+            Duration timeout = known && !table.isSaving() ? CHECK_AGAIN : STORE_WAIT;
+            CompletableFuture<Replication> stored = table.put(lease, timeout);
+            return tried(lease, known).thenCombine(stored, Stored::new);
         });
     }
 
     private LeasedEndpoint leased(LeaseRequest request) {
         Application application = request.application();
         String id = LeasedEndpoint.id(
-                application.name(), reached(request.address()), application.applicationPort(), request.claims());
+                application.name(), table.reached(request.address()), application.applicationPort(), request.claims());
         return new LeasedEndpoint(
                 id,
                 request.address(),
@@ -216,10 +173,6 @@ public final class LeaseService implements Feature {
                         onWorker(() -> checked(view(lease, control.status()), known ? CHECK_AGAIN : CHECK)))
                 .thenCompose(
                         answered -> onWorker(() -> CompletableFuture.completedFuture(view(lease, control.status()))));
-    }
-
-    private static CompletionException refused(String why, boolean temporary) {
-        return new CompletionException(new LeaseException(why, temporary));
     }
 
     /** Runs a health check, so that the response can tell the caller whether the endpoint is reachable. */
@@ -251,21 +204,19 @@ public final class LeaseService implements Feature {
                                 application,
                                 known.application().name(),
                                 known.application().version())
-                        && reached(known.address()).equals(reached(address))
+                        && table.reached(known.address()).equals(table.reached(address))
                         && known.belongsTo(claims)) {
                     ids.add(lease.id());
                 }
             }
-            List<LeaseEntry> tombstones = new ArrayList<>();
-            ids.forEach(id -> tombstones.add(table.end(id, worker.nanoTime())));
+            CompletableFuture<Replication> stored = table.end(ids, STORE_WAIT);
             // Reply only once the routes are really gone. Wait even if we found no lease, because an earlier request
             // may still be removing its routes.
             CompletableFuture<?> removed = control.change(registry -> false);
             for (String id : ids) {
                 removed = CompletableFuture.allOf(removed, applied.get(id));
             }
-            return removed.thenCombine(
-                    replicated.put(tombstones, STORE_WAIT), (status, replication) -> new Stored<>(ids, replication));
+            return removed.thenCombine(stored, (status, replication) -> new Stored<>(ids, replication));
         });
     }
 
@@ -287,11 +238,6 @@ public final class LeaseService implements Feature {
         return views.of(List.of(lease), status, worker.nanoTime()).get(0);
     }
 
-    /** Replaces a loopback address with the address at which peers reach this host. */
-    private InetAddress reached(InetAddress address) {
-        return address.isLoopbackAddress() ? ownAddress.get() : address;
-    }
-
     private void shareChecks() {
         // This method runs every SHARE_SECONDS. Skip health check results that are more than two periods old, since an
         // earlier run has sent them.
@@ -303,8 +249,8 @@ public final class LeaseService implements Feature {
     /** Applies changes of the lease table to the registry. */
     private final class Applied implements LeaseTable.Changes {
         @Override
-        public void leased(LeasedEndpoint application) {
-            apply(application.id(), registry -> registry.leased(application));
+        public void leased(Lease lease) {
+            apply(lease.id(), registry -> registry.leased(lease.endpoint()));
             if (sharingChecks == null) {
                 sharingChecks = worker.every(Duration.ofSeconds(SHARE_SECONDS), LeaseService.this::shareChecks);
             }
@@ -343,17 +289,11 @@ public final class LeaseService implements Feature {
         close();
     }
 
-    /** Saves the leases and rejects further announcements. Waits up to 2 s. */
+    /** Rejects further announcements. Waits up to 2 s. */
     @Override
     public void close() {
-        worker.execute(() -> {
-            // Save only if startup got as far as loading the saved leases. Otherwise we would overwrite them with an
-            // empty table.
-            if (opened) {
-                storage.write(true);
-            }
-        });
+
         worker.close(Duration.ofSeconds(2));
-        replicated.close();
+        table.close();
     }
 }

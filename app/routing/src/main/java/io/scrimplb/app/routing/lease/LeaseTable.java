@@ -1,300 +1,279 @@
 package io.scrimplb.app.routing.lease;
 
-import io.scrimplb.app.core.peers.HybridClock;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.MapStorage;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
+import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import java.net.InetAddress;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases known to this load balancer. Performs no I/O. Not thread-safe.
+ * The replicated table of leases, in which the last change wins. Confined to the worker.
  *
- * <p>When tables are merged, the newest version of each lease wins, so all load balancers converge. Versions are {@link
- * HybridClock} timestamps. Expiry does not depend on the wall clock.
- *
- * <p>An ended lease leaves a temporary tombstone, so that an outdated peer cannot bring the lease back.
+ * <p>A lease runs from its last renewal or from the start of this process, whichever is later, because it could not be
+ * renewed here while the process was down. For the same reason, a mere renewal need not reach the disk at once.
  */
-final class LeaseTable {
-    /** Maximum number of leases, which is enough for a large fleet of servers. */
-    static final int MAX_LEASES = 5_000;
+public final class LeaseTable {
+    /** Maximum encoded size of all leases in characters. That is about 5,000 typical leases, and 10 MB of heap. */
+    private static final int MAX_CHARS = 2_700_000;
 
-    /**
-     * Maximum number of leases for a token that is limited to certain domains or ports. Tokens with identical rights
-     * share this limit.
-     */
-    static final int MAX_OF_TOKEN = 500;
-
-    /**
-     * Maximum encoded size of all leases in characters, which is enough for {@value #MAX_LEASES} typical leases. At
-     * this size, they use up to 10 MB of heap and fit into one file.
-     */
-    static final int MAX_CHARS = 2_700_000;
-    /**
-     * Limits leases to about an eighth of the heap that is set aside for applications. A character of lease data takes
-     * about 4 bytes, so we allow one character per 32 bytes.
-     */
+    /** A character takes about 4 bytes, and leases may use an eighth of the heap that is set aside for applications. */
     private static final int HEAP_BYTES_PER_CHAR = 32;
-    /** Maximum number of tombstones. The oldest are evicted first. */
-    static final int MAX_ENDED = 2 * MAX_LEASES;
 
-    /**
-     * Maximum total size of the encoded leases: {@link #MAX_CHARS}, or less on a small heap. A quarter is reserved for
-     * the operator. No single tenant may use more than a quarter.
-     */
-    private final long maxChars;
+    private static final int MAX_ENDED = 10_000;
 
-    private final Changes changes;
-    private final HybridClock clock;
-    private final ToIntFunction<LeasedEndpoint> size;
-    private final Map<String, Lease> leases = new TreeMap<>();
-    /** The encoded size of each lease in characters, by lease ID. */
-    private final Map<String, Integer> chars = new HashMap<>();
+    /** How long after its end a saved lease is still restored. Later, its address may belong to another machine. */
+    private static final Duration MAX_DOWNTIME = Duration.ofHours(1);
 
-    private final Map<String, Ended> ended = new HashMap<>();
+    /** A tombstone outlasts every copy of its lease. */
+    static final Duration TOMBSTONE_LIFETIME = LeaseService.MAX_LENGTH.plus(MAX_DOWNTIME);
 
-    private boolean unsaved;
-    private Predicate<MemberFacts> admitted = facts -> true;
-
-    /**
-     * A listener that is notified when a leased application is added, changed or removed. Plain renewals are not
-     * reported.
-     */
+    /** Learns when a leased application is added, changed or removed. Mere renewals are not reported. */
     interface Changes {
-        void leased(LeasedEndpoint application);
+        void leased(Lease lease);
 
         /** @param deleted true if the lease was ended explicitly, false if it expired */
         void ended(String id, boolean deleted);
     }
 
-    /** @param size returns the encoded size of an application in characters */
-    LeaseTable(Changes changes, HybridClock clock, ToIntFunction<LeasedEndpoint> size, long applicationHeapBytes) {
-        this.maxChars = Math.min(MAX_CHARS, applicationHeapBytes / HEAP_BYTES_PER_CHAR);
-        this.changes = changes;
-        this.clock = clock;
-        this.size = size;
+    private record Active(Lease lease, int chars) {}
+
+    private final LeaseCodec codec = new LeaseCodec();
+    private final MapStorage<LeaseEntry> storage;
+    private final ReplicatedTable<LeaseEntry> replicated;
+    private final ClusterMark cluster;
+    private final Roster roster;
+    private final Supplier<InetAddress> ownAddress;
+    private final Worker worker;
+    private final long maxChars;
+    private final Map<String, Active> active = new TreeMap<>();
+    private Predicate<MemberFacts> admitted = facts -> true;
+    private Worker.Scheduled expiry = Worker.Scheduled.NONE;
+    private long openedMillis;
+
+    /**
+     * Creates the table for a {@link LeaseService}, which takes over the worker.
+     *
+     * @param ownAddress supplies the address at which peers reach this host; not called before the service starts
+     * @param applicationHeapBytes the heap budget for announced applications
+     */
+    public LeaseTable(
+            SavedStates files,
+            ClusterMark cluster,
+            Peers peers,
+            Roster roster,
+            Supplier<InetAddress> ownAddress,
+            Worker worker,
+            long applicationHeapBytes) {
+        this.cluster = cluster;
+        this.roster = roster;
+        this.ownAddress = ownAddress;
+        this.worker = worker;
+        maxChars = Math.min(MAX_CHARS, applicationHeapBytes / HEAP_BYTES_PER_CHAR);
+        var definition = TableDefinition.of(
+                "leases",
+                new Codec<LeaseEntry>(codec::encode, codec::decode).lines(),
+                LeaseEntry::id,
+                LeaseTable::version);
+        var precedence = Comparator.comparingLong(LeaseEntry::stampMillis)
+                .thenComparing(Ended.class::isInstance)
+                .thenComparingLong(LeaseTable::version);
+        SavedState file = files.file(
+                "leases.jsonl",
+                "after a restart, applications that were announced through the API will not be served"
+                        + " until they are announced again");
+        storage = new MapStorage<>(definition, BinaryOperator.maxBy(precedence), file, Integer.MAX_VALUE);
+        storage.expireIf(this::isObsolete);
+        storage.keepNewest(Ended.class::isInstance, LeaseEntry::stampMillis, entry -> 1, MAX_ENDED);
+        storage.saveLaterIf(LeaseTable::isRenewal);
+        replicated = new ReplicatedTable<>(definition, storage, peers, roster, worker);
     }
 
-    /** Returns the leases, sorted by ID. */
-    Collection<Lease> leases() {
-        return Collections.unmodifiableCollection(leases.values());
+    /** Two leases with the same ID and stamp come from different load balancers. */
+    private static long version(LeaseEntry entry) {
+        return entry instanceof Lease lease
+                ? lease.stampMillis()
+                        + TableDefinition.hash(lease.terms().grantor().getHostAddress())
+                : entry.stampMillis();
+    }
+
+    private static boolean isRenewal(LeaseEntry before, LeaseEntry after) {
+        return before instanceof Lease old
+                && after instanceof Lease renewed
+                && old.endpoint().equals(renewed.endpoint())
+                && old.terms().length().equals(renewed.terms().length());
+    }
+
+    private boolean isObsolete(LeaseEntry entry) {
+        Duration age = Duration.ofMillis(roster.clock().millis() - entry.stampMillis());
+        return entry instanceof Lease lease
+                ? age.minus(lease.terms().length()).compareTo(MAX_DOWNTIME) > 0
+                        || !admitted.test(lease.endpoint().facts())
+                : age.compareTo(TOMBSTONE_LIFETIME) > 0;
+    }
+
+    /** Reads the file of an earlier run, reports its leases, and starts replicating. Blocks. */
+    void open(Changes changes) {
+        openedMillis = worker.millis();
+        storage.load(entry -> !(entry instanceof Lease lease) || isOfThisCluster(lease));
+        storage.onChange(changed -> update(changed, changes));
+        update(storage.values(), changes);
+        replicated.open();
+    }
+
+    /** Retiring a secret invalidates its join tokens, and with them their leases. */
+    private boolean isOfThisCluster(Lease lease) {
+        String granted = lease.terms().cluster();
+        return lease.endpoint().facts().claims().unlimited()
+                ? cluster.isSameCluster(granted)
+                : cluster.keepsTokensOf(granted);
+    }
+
+    private void update(Collection<LeaseEntry> changed, Changes changes) {
+        for (LeaseEntry entry : changed) {
+            if (entry instanceof Lease stored) {
+                Lease lease = stored.seenFrom(ownAddress.get());
+                Active before = active.put(
+                        lease.id(), new Active(lease, codec.encode(lease).length()));
+                if (before == null
+                        || before.lease().definedMillis() != lease.definedMillis()
+                        || !before.lease().endpoint().equals(lease.endpoint())) {
+                    changes.leased(lease);
+                }
+            }
+        }
+        for (Lease lease : leases()) {
+            LeaseEntry stored = storage.get(lease.id()).orElse(null);
+            if (!(stored instanceof Lease)) {
+                active.remove(lease.id());
+                changes.ended(lease.id(), stored != null && stored.stampMillis() > lease.stampMillis());
+            }
+        }
+        planExpiry();
+    }
+
+    private void planExpiry() {
+        expiry.cancel();
+        leases().stream()
+                .map(this::timeLeft)
+                .min(Comparator.naturalOrder())
+                .ifPresent(left -> expiry = worker.after(left, this::expire));
+    }
+
+    private void expire() {
+        storage.merge(leases().stream()
+                .filter(lease -> timeLeft(lease).isZero())
+                .<LeaseEntry>map(lease -> new Ended(lease.id(), lease.stampMillis()))
+                .toList());
+        planExpiry();
+    }
+
+    /** Returns the time until a lease expires, which is never negative. */
+    Duration timeLeft(Lease lease) {
+        long elapsedMillis = Math.min(roster.clock().millis() - lease.stampMillis(), worker.millis() - openedMillis);
+        return Duration.ofMillis(Math.max(0, lease.terms().length().toMillis() - elapsedMillis));
+    }
+
+    /** Returns the leases as seen from this load balancer, sorted by ID. */
+    List<Lease> leases() {
+        return active.values().stream().map(Active::lease).toList();
     }
 
     @Nullable
     Lease find(String id) {
-        return leases.get(id);
+        Active found = active.get(id);
+        return found == null ? null : found.lease();
     }
 
-    boolean isEmpty() {
-        return leases.isEmpty() && ended.isEmpty();
-    }
-
-    List<LeaseEntry> entries() {
-        List<LeaseEntry> entries = new ArrayList<>(leases.values());
-        entries.addAll(ended.values());
-        return entries;
-    }
-
-    /** Returns the tombstones, the newest first. The order is the same on all load balancers. */
-    Stream<Ended> tombstones() {
-        return ended.values().stream()
-                .sorted(Comparator.comparingLong(Ended::version)
-                        .thenComparing(Ended::id)
-                        .reversed());
+    /** Replaces a loopback address with the address at which peers reach this host. */
+    InetAddress reached(InetAddress address) {
+        return address.isLoopbackAddress() ? ownAddress.get() : address;
     }
 
     /**
-     * Returns whether the table has changed in a way that needs saving since the last call. Merely renewing a lease
-     * does not count, unless its duration changes.
-     */
-    boolean takeUnsaved() {
-        boolean result = unsaved;
-        unsaved = false;
-        return result;
-    }
-
-    /**
-     * Adds or renews a lease.
+     * Creates a new or renewed lease for {@link #put}.
      *
-     * @return the lease, or empty if it would exceed a limit
+     * @throws LeaseException if it would exceed a limit
      */
-    Optional<Lease> renew(LeasedEndpoint application, Duration length, String by, long now) {
-        String id = application.id();
-        Lease known = leases.get(id);
-        if ((known == null || !known.endpoint().equals(application)) && !hasRoom(application)) {
-            return Optional.empty();
+    Lease grant(LeasedEndpoint endpoint, Duration length, String by) throws LeaseException {
+        long stamp = nextStamp(endpoint.id());
+        var terms = new Lease.Terms(length, by, ownAddress.get(), cluster.text());
+        Lease known = find(endpoint.id());
+        if (known != null && known.endpoint().equals(endpoint)) {
+            return new Lease(endpoint, stamp, known.definedMillis(), terms);
         }
-        Lease lease = new Lease(application, length, nextVersion(id), by, now + length.toNanos());
-        put(lease);
-        return Optional.of(lease);
-    }
-
-    /**
-     * Returns whether a lease for {@code wanted} would stay within the limits on the number and size of leases. An
-     * existing lease with the same ID is not counted, because it would be replaced.
-     */
-    private boolean hasRoom(LeasedEndpoint wanted) {
-        Claims claims = wanted.facts().claims();
-        int own = 0;
-        int others = 0;
-        int ownChars = size.applyAsInt(wanted);
-        int charsOfTokens = ownChars;
-        int allChars = ownChars;
-        for (Lease lease : leases.values()) {
-            if (lease.id().equals(wanted.id())) {
-                continue;
-            }
-            Claims rights = lease.endpoint().facts().claims();
-            int length = chars.getOrDefault(lease.id(), 0);
-            allChars += length;
-            charsOfTokens += rights.unlimited() ? 0 : length;
-            if (rights.equals(claims)) {
-                own++;
-                ownChars += length;
-            } else {
-                others++;
-            }
+        Lease lease = new Lease(endpoint, stamp, stamp, terms);
+        int chars = codec.encode(lease).length();
+        if (chars >= Topic.MAX_CHARS) {
+            throw new LeaseException(
+                    "the application has too many settings for one announcement; use fewer domains, paths or filters",
+                    false);
         }
-        boolean fits = own + others < MAX_LEASES && allChars <= maxChars;
-        return claims.unlimited()
-                ? fits
-                : fits && own < MAX_OF_TOKEN && ownChars <= maxChars / 4 && charsOfTokens <= maxChars / 4 * 3;
-    }
-
-    /**
-     * Returns the leases to save, omitting the largest ones if their total size exceeds {@link #MAX_CHARS}. That can
-     * happen when both sides of a network partition have granted leases and their tables are then merged.
-     */
-    List<Lease> toSave() {
-        List<Lease> shortest = new ArrayList<>(leases.values());
-        shortest.sort(Comparator.comparingInt(lease -> chars.getOrDefault(lease.id(), 0)));
-        int sum = 0;
-        int count = 0;
-        while (count < shortest.size()) {
-            sum += chars.getOrDefault(shortest.get(count).id(), 0);
-            if (sum > MAX_CHARS) {
-                break;
-            }
-            count++;
+        long otherChars = active.values().stream()
+                .filter(other -> !other.lease().id().equals(endpoint.id()))
+                .mapToLong(Active::chars)
+                .sum();
+        if (otherChars + chars > maxChars) {
+            throw new LeaseException(
+                    "there is no room for this announcement, because the existing ones are too numerous or"
+                            + " too large; remove unused announcements, make the remaining ones smaller, or raise"
+                            + " limits.memory and any container memory limit on the load balancer",
+                    true);
         }
-        return shortest.subList(0, count);
+        return lease;
     }
 
-    /** Ends a lease at once, and returns the tombstone to send to the other load balancers. */
-    Ended end(String id, long now) {
-        Ended tombstone = Ended.at(now, id, nextVersion(id));
-        close(tombstone);
-        return tombstone;
+    private long nextStamp(String id) {
+        return roster.stampAfter(storage.get(id).map(LeaseEntry::stampMillis).orElse(0L));
     }
 
-    private long nextVersion(String id) {
-        Lease known = leases.get(id);
-        Ended over = ended.get(id);
-        long last = Math.max(known == null ? 0 : known.version(), over == null ? 0 : over.version());
-        return clock.after(last);
+    CompletableFuture<Replication> put(Lease lease, Duration timeout) {
+        return replicated.put(List.of(lease), timeout);
     }
 
-    /** Merges an entry received from a peer or read from disk. */
-    void merge(LeaseEntry entry) {
-        if (entry instanceof Lease lease) {
-            mergeLease(lease);
-        } else if (entry instanceof Ended tombstone) {
-            mergeEnd(tombstone);
-        }
+    CompletableFuture<Replication> end(List<String> ids, Duration timeout) {
+        return replicated.put(
+                ids.stream().<LeaseEntry>map(id -> new Ended(id, nextStamp(id))).toList(), timeout);
     }
 
-    private void mergeLease(Lease other) {
-        Lease known = leases.get(other.id());
-        Ended over = ended.get(other.id());
-        if ((over != null && over.version() >= other.version())
-                || !admitted.test(other.endpoint().facts())) {
-            return;
-        }
-        if (known == null ? leases.size() < 2 * MAX_LEASES : other.version() > known.version()) {
-            put(other);
-        } else if (known != null && other.version() == known.version() && other.endNanos() - known.endNanos() < 0) {
-            // Keep the earlier of the two expiry times. It is more accurate, because network delay only ever makes a
-            // lease appear to end later.
-            leases.put(
-                    other.id(),
-                    new Lease(known.endpoint(), known.length(), known.version(), known.by(), other.endNanos()));
-        }
+    /** Returns whether a change is on its way to the disk. */
+    boolean isSaving() {
+        return !storage.saved().isDone();
     }
 
-    private void mergeEnd(Ended other) {
-        Lease known = leases.get(other.id());
-        Ended over = ended.get(other.id());
-        if ((known == null || known.version() <= other.version())
-                && (over == null || over.version() < other.version())) {
-            close(other);
-        }
-    }
-
-    /** Ends the leases whose token fails {@code check}, and ignores such leases in future merges. */
-    void admitOnly(Predicate<MemberFacts> check, long now) {
+    /** Drops the leases whose token fails {@code check}, and ignores such leases from now on. */
+    void admitOnly(Predicate<MemberFacts> check) {
         admitted = check;
-        List.copyOf(leases.values()).stream()
-                .filter(lease -> !check.test(lease.endpoint().facts()))
-                .forEach(lease -> close(Ended.at(now, lease.id(), lease.version())));
+        storage.purge();
     }
 
-    /** Removes expired leases and tombstones. */
-    void expire(long now) {
-        List<Lease> over = new ArrayList<>();
-        for (Lease lease : leases.values()) {
-            if (lease.leftNanos(now) <= 0) {
-                over.add(lease);
-            }
-        }
-        over.forEach(lease -> close(Ended.at(now, lease.id(), lease.version())));
-        ended.values().removeIf(tombstone -> tombstone.forgetNanos() - now < 0);
-        if (ended.size() > MAX_ENDED) {
-            tombstones().skip(MAX_ENDED).map(Ended::id).toList().forEach(ended::remove);
-        }
+    Worker worker() {
+        return worker;
     }
 
-    /** Returns the time until the next lease expires. */
-    OptionalLong nextEndNanos(long now) {
-        return leases.values().stream().mapToLong(lease -> lease.leftNanos(now)).min();
-    }
-
-    private void put(Lease lease) {
-        ended.remove(lease.id());
-        Lease before = leases.put(lease.id(), lease);
-        if (before == null || !before.endpoint().equals(lease.endpoint())) {
-            chars.put(lease.id(), size.applyAsInt(lease.endpoint()));
-            changes.leased(lease.endpoint());
-        }
-        if (before == null
-                || !before.endpoint().equals(lease.endpoint())
-                || !before.length().equals(lease.length())) {
-            unsaved = true;
-        }
-    }
-
-    private void close(Ended tombstone) {
-        String id = tombstone.id();
-        ended.put(id, tombstone);
-        chars.remove(id);
-        Lease over = leases.remove(id);
-        if (over != null) {
-            // Report whether the lease was cancelled or simply expired. Only cancelling increases the version number.
-            changes.ended(id, tombstone.version() > over.version());
-        }
-        unsaved = true;
+    /** Completes the pending writes. The worker must be closed first. */
+    void close() {
+        replicated.close();
     }
 }

@@ -29,14 +29,16 @@ final class LeaseViews {
     record PassedCheck(String id, long ageNanos) {}
 
     private final HealthChecks checks;
+    private final LeaseTable table;
     /**
      * The time of the last successful health check by another load balancer, keyed by lease ID. Times use this
      * process's monotonic clock.
      */
     private final Map<String, Long> elsewhere = new HashMap<>();
 
-    LeaseViews(HealthChecks checks) {
+    LeaseViews(HealthChecks checks, LeaseTable table) {
         this.checks = checks;
+        this.table = table;
     }
 
     /** Returns a view of each lease, preserving their order. */
@@ -84,9 +86,9 @@ final class LeaseViews {
                 known.application(),
                 AddressText.of(new InetSocketAddress(
                         known.address(), known.application().applicationPort())),
-                lease.by(),
-                lease.length(),
-                Duration.ofNanos(Math.max(0, lease.leftNanos(now))),
+                lease.terms().by(),
+                lease.terms().length(),
+                table.timeLeft(lease),
                 never ? Optional.empty() : Optional.of(Duration.ofNanos(Math.max(0, now - answered))),
                 check.failure(),
                 registered
@@ -98,7 +100,7 @@ final class LeaseViews {
     }
 
     /** Records the results of another load balancer's checks. */
-    void received(List<PassedCheck> passed, LeaseTable table, long now) {
+    void received(List<PassedCheck> passed, long now) {
         for (PassedCheck check : passed) {
             if (table.find(check.id()) != null) {
                 elsewhere.merge(check.id(), now - check.ageNanos(), LeaseViews::later);

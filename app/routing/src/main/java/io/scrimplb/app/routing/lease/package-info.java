@@ -3,8 +3,8 @@
  * duration of its lease and is renewed by sending it again.
  *
  * <p>{@link io.scrimplb.app.routing.lease.LeaseService} owns the worker thread and connects this package to the rest of
- * the load balancer. {@code LeaseTable} holds the leases, {@code LeaseStorage} saves them and backs the replicated
- * table, and {@code LeaseCodec} serializes them. The registry authorizes leased applications in the same way as the
+ * the load balancer. {@code LeaseTable} replicates the leases and ends them on time,
+ * and {@code LeaseCodec} serializes them. The registry authorizes leased applications in the same way as the
  * applications of backends.
  */
 @NullMarked

@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.process.ClockSteps;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -67,7 +66,6 @@ public final class Registry {
     private final Supplier<Set<InetAddress>> interfaces;
     private final ReachabilityChecks reachability = new ReachabilityChecks();
     private final Rollouts rollouts = new Rollouts();
-    private final ClockSteps clockSteps;
     private Instant startedAt;
     private Uptime interfacesReadAt = Uptime.START;
     private Planner planner;
@@ -113,7 +111,7 @@ public final class Registry {
         this.interfaces = interfaces;
         this.startNanos = nanoTime.getAsLong();
         this.startedAt = clock.instant();
-        this.clockSteps = new ClockSteps(startedAt, startNanos);
+
         var addresses = new EndpointAddressRules(interfaces.get(), policy.forbiddenEndpoints(), Set.of(), Set.of());
         var first = new PlanPolicy(policy, TokenDomains.NONE, addresses, material, false);
         this.planner = new Planner(first, quota, now());
@@ -692,7 +690,7 @@ public final class Registry {
         Instant wall = clock.instant();
         long nanos = nanoTime.getAsLong();
         Duration uptime = Duration.ofNanos(nanos - startNanos);
-        if (clockSteps.next(wall, nanos).map(ClockSteps::logged).isPresent()) {
+        if (Duration.between(startedAt, wall.minus(uptime)).abs().toSeconds() >= 2) {
             startedAt = wall.minus(uptime);
         }
         return new Moment(new Uptime(uptime), wall, startedAt);

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /**
  * The replicated rollout state of an application. Each part has its own timestamp and is merged separately, so
- * unrelated changes survive a network partition. Timestamps are milliseconds from the hybrid logical clock.
+ * unrelated changes survive a network partition. Timestamps are epoch milliseconds.
  *
  * @param decidedAt the timestamp of the latest operator decision, or 0
  * @param marks the versions that are on hold or replaced; at most {@link #MAX_MARKS}

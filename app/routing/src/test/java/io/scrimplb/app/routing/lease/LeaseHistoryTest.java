@@ -2,23 +2,24 @@ package io.scrimplb.app.routing.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
-import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.testing.TestClock;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.seed.io.IpLiteral;
 import io.scrimplb.testing.TestSize;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
@@ -32,7 +33,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Leases on load balancers that lose messages, restart, and have different clocks. */
 class LeaseHistoryTest {
     private static final Duration LENGTH = Duration.ofSeconds(150);
-    private static final LeasedEndpoint BLOG = LeaseTableTest.application("blog", "10.0.0.7");
+
+    private static final long HEAP_BYTES = 2 << 20;
+
+    private static final LeasedEndpoint BLOG = application("blog", "10.0.0.7");
 
     private final List<Balancer> balancers = new ArrayList<>();
     private SimulatedFleet fleet;
@@ -47,7 +51,8 @@ class LeaseHistoryTest {
         fleet.network.delay(arrival -> fleet.after(random.nextInt(200), arrival));
         for (SimulatedFleet.Host host : fleet.hosts) {
             balancers.add(new Balancer());
-            host.skew = (random.nextInt(1_200) - 600) * 1_000L;
+            host.skew = random.nextInt(200);
+            host.address = "192.0.2." + balancers.size();
             host.start();
         }
     }
@@ -56,42 +61,50 @@ class LeaseHistoryTest {
         fleet.run(time.toMillis());
     }
 
+    private static LeasedEndpoint application(String name, String address) {
+        InetAddress at = IpLiteral.parse(address).orElseThrow();
+        return new LeasedEndpoint(
+                LeasedEndpoint.id(name, at, 8081, Claims.UNLIMITED),
+                at,
+                Application.named(name).withDomains(List.of(name + ".test")).withPort(8081),
+                new MemberFacts(Claims.UNLIMITED, Optional.of(at)));
+    }
+
     /** The leases of one host, across restarts. */
     private final class Balancer implements LeaseTable.Changes {
         final Set<String> served = new TreeSet<>();
         int ends;
         SimulatedFleet.Host host;
-        Worker worker;
         LeaseTable table;
-        LeaseStorage storage;
-        ReplicatedTable<LeaseEntry> replicated;
 
         void open(SimulatedFleet.Process process) {
             served.clear();
             host = process.host;
-            worker = process.worker();
-            LeaseCodec codec = new LeaseCodec();
-            // A file that seems to be over an hour old is discarded on purpose, so its clock must not jump.
-            var file = new SavedLeases(process.files, new ClusterMark("one", "0000", "0000"), new TestClock());
-            table = new LeaseTable(this, process.roster.clock(), codec::length, TestCluster.HEAP);
-            storage = new LeaseStorage(table, codec, file, address -> address, worker);
-            replicated = new ReplicatedTable<>(storage.definition(), storage, process.peers, process.roster, worker);
-            storage.load();
-            replicated.open();
+            table = new LeaseTable(
+                    process.files,
+                    new ClusterMark("one", "0000", "0000"),
+                    process.peers,
+                    process.roster,
+                    () -> process.member().address().getAddress(),
+                    process.worker(),
+                    HEAP_BYTES);
+            table.open(this);
         }
 
         CompletableFuture<Replication> announce(LeasedEndpoint endpoint, Duration length) {
-            Lease lease =
-                    table.renew(endpoint, length, "cron", worker.nanoTime()).orElseThrow();
-            return replicated.put(List.of(lease), Duration.ofMillis(500));
+            try {
+                return table.put(table.grant(endpoint, length, "cron"), Duration.ofMillis(500));
+            } catch (LeaseException e) {
+                return CompletableFuture.failedFuture(e);
+            }
         }
 
         void end(String id) {
-            var unused = replicated.put(List.of(table.end(id, worker.nanoTime())), Duration.ofMillis(500));
+            var unused = table.end(List.of(id), Duration.ofMillis(500));
         }
 
         void restart(Duration downtime) {
-            storage.write(true);
+
             fleet.run(0);
             host.kill();
             fleet.after(downtime.toMillis(), host::start);
@@ -101,13 +114,13 @@ class LeaseHistoryTest {
             return host.responds();
         }
 
-        long digest() {
-            return storage.read().join().get(0).digest();
+        List<Long> stamps() {
+            return table.leases().stream().map(Lease::stampMillis).toList();
         }
 
         @Override
-        public void leased(LeasedEndpoint endpoint) {
-            served.add(endpoint.id());
+        public void leased(Lease lease) {
+            served.add(lease.id());
         }
 
         @Override
@@ -115,21 +128,6 @@ class LeaseHistoryTest {
             served.remove(id);
             ends++;
         }
-    }
-
-    @Test
-    void nothingIsScheduledWithoutLeasesEvenIfThereArePeers() {
-        start(new Random(1), 1, 0);
-        SimulatedNetwork network = new SimulatedNetwork();
-        ManualWorker worker = new ManualWorker();
-        LeaseStorage empty = balancers.get(0).storage;
-        for (String name : List.of("a", "b")) {
-            Peers peers = new Peers();
-            new ReplicatedTable<>(empty.definition(), empty, peers, Rosters.of(peers), worker).open();
-            network.join(name, peers);
-        }
-
-        assertThat(worker.isIdleAfter(Duration.ofSeconds(1))).isTrue();
     }
 
     @Test
@@ -148,7 +146,7 @@ class LeaseHistoryTest {
 
     @Test
     void leasesSurviveFaults() {
-        IntFunction<LeasedEndpoint> endpoints = number -> LeaseTableTest.application("app" + number, "10.0.0.7");
+        IntFunction<LeasedEndpoint> endpoints = number -> application("app" + number, "10.0.0.7");
         TableSimulation.of((process, context) -> {
                     Balancer balancer = new Balancer();
                     balancer.open(process);
@@ -163,7 +161,7 @@ class LeaseHistoryTest {
                             },
                             number -> balancer.served.contains(
                                     endpoints.apply(number).id()),
-                            () -> List.of(balancer.served, balancer.digest()));
+                            () -> List.of(balancer.served, balancer.stamps()));
                 })
                 .withoutReadiness()
                 .run();
@@ -175,12 +173,55 @@ class LeaseHistoryTest {
         balancers.get(1).restart(Duration.ofHours(1));
         balancers.get(0).end(BLOG.id());
 
-        pass(LeaseEntry.Ended.LIFETIME.minusMinutes(1));
+        pass(LeaseTable.TOMBSTONE_LIFETIME.minusMinutes(1));
         assertThat(balancers)
-                .allSatisfy(balancer -> assertThat(balancer.table.entries()).hasSize(1));
+                .allSatisfy(balancer -> assertThat(file(balancer)).content().contains(BLOG.id()));
         pass(Duration.ofMinutes(2));
+        assertThat(balancers).allSatisfy(balancer -> assertThat(file(balancer)).isEmptyFile());
+    }
+
+    private static Path file(Balancer balancer) {
+        return balancer.host.process().files.path("leases.jsonl");
+    }
+
+    @Test
+    void aRenewalNeitherWritesTheFileAtOnceNorMakesTheDefinitionNewer() throws IOException {
+        start(new Random(1), 1, 0);
+        Balancer balancer = balancers.get(0);
+        balancer.announce(BLOG, LENGTH);
+        pass(Duration.ofSeconds(1));
+        String saved = Files.readString(file(balancer));
+        long defined = balancer.table.find(BLOG.id()).definedMillis();
+
+        var renewal = balancer.announce(BLOG, LENGTH);
+        pass(Duration.ofSeconds(1));
+
+        assertThat(renewal.getNow(null).message()).isEqualTo("saved on 1 of 1");
+        assertThat(file(balancer)).hasContent(saved);
+        assertThat(balancer.table.find(BLOG.id()).definedMillis()).isEqualTo(defined);
+    }
+
+    @Test
+    void aLoopbackAddressRefersToTheMachineThatGrantedTheLease() {
+        start(new Random(1), 2, 0);
+        balancers.get(0).announce(application("blog", "127.0.0.1"), LENGTH);
+        pass(Duration.ofSeconds(1));
+
         assertThat(balancers)
-                .allSatisfy(balancer -> assertThat(balancer.table.entries()).isEmpty());
+                .flatMap(balancer -> balancer.table.leases())
+                .map(lease -> lease.endpoint().address().getHostAddress())
+                .containsExactly("127.0.0.1", "192.0.2.1");
+    }
+
+    @Test
+    void aFullTableRefusesNewLeasesButRenewsTheOthers() {
+        start(new Random(1), 1, 0);
+        Balancer balancer = balancers.get(0);
+        balancer.announce(BLOG, LENGTH);
+        IntStream.range(0, 1_000).forEach(number -> balancer.announce(application("app" + number, "10.0.0.7"), LENGTH));
+
+        assertThat(balancer.served).hasSizeBetween(50, 500);
+        assertThat(balancer.announce(BLOG, LENGTH)).isNotCompletedExceptionally();
     }
 
     static IntStream seeds() {
@@ -221,8 +262,7 @@ class LeaseHistoryTest {
         Random random = new Random(seed);
         start(random, 3, 0.5);
         for (int step = 0; step < 100; step++) {
-            LeasedEndpoint application =
-                    LeaseTableTest.application("app" + random.nextInt(20), "10.0.0." + random.nextInt(3));
+            LeasedEndpoint application = application("app" + random.nextInt(20), "10.0.0." + random.nextInt(3));
             Balancer asked = balancers.get(random.nextInt(3));
             if (random.nextInt(3) == 0) {
                 asked.end(application.id());
@@ -237,7 +277,7 @@ class LeaseHistoryTest {
         assertThat(first.served).as("seed %s", seed).isNotEmpty();
         for (Balancer other : balancers) {
             assertThat(other.served).as("seed %s", seed).isEqualTo(first.served);
-            assertThat(other.digest()).as("seed %s", seed).isEqualTo(first.digest());
+            assertThat(other.stamps()).as("seed %s", seed).isEqualTo(first.stamps());
         }
     }
 

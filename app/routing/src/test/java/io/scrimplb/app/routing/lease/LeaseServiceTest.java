@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -96,18 +95,13 @@ class LeaseServiceTest {
 
     private LeaseService service(Peers peers, Worker worker) {
         files = new SavedStates(new StateDirectory(directory), Worker::named);
-        Roster roster =
-                new Roster(peers, files, new ManualWorker(), new HybridClock(Clock.systemUTC(), System::nanoTime));
+        Roster roster = new Roster(peers, files, new ManualWorker(), Clock.systemUTC());
         roster.open();
         return new LeaseService(
                 control,
                 proxy.healthChecks(),
-                new SavedLeases(files, mark, Clock.systemUTC()),
-                peers,
-                roster,
-                () -> HERE,
-                worker,
-                TestCluster.HEAP);
+                new LeaseTable(files, mark, peers, roster, () -> HERE, worker, TestCluster.HEAP),
+                peers);
     }
 
     private List<LeasedEndpoint> open() {
@@ -175,7 +169,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void leasesOfAnEarlierRunHoldForTheTimeThatWasLeft() throws Exception {
+    void leasesOfAnEarlierRunAreRestored() throws Exception {
         LeaseView before = announce(request(8081, Claims.UNLIMITED, "blog.test"));
         stop();
 
@@ -185,7 +179,7 @@ class LeaseServiceTest {
         assertThat(known).extracting(LeasedEndpoint::id).containsExactly(before.id());
         assertThat(leases.list(Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .singleElement()
-                .satisfies(after -> assertThat(after.left()).isLessThanOrEqualTo(before.left()));
+                .satisfies(after -> assertThat(after.left()).isLessThanOrEqualTo(before.length()));
     }
 
     @Test
@@ -214,11 +208,10 @@ class LeaseServiceTest {
 
     @Test
     void anAnnouncementAndItsEndAreOnDiskWhenTheyAreAnswered() throws Exception {
-        Path file = directory.resolve("cluster/leases.json");
+        Path file = directory.resolve("cluster/leases.jsonl");
 
         announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"));
-        // With its full time, because renewals are not written at once.
-        assertThat(file).content().contains("blog.test", "\"left-ms\":60000");
+        assertThat(file).content().contains("blog.test");
 
         leases.end("blog", HERE, Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(file).content().doesNotContain("blog.test");

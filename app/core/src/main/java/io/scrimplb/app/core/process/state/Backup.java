@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
  * @param leftOut the symbolic links and special files that were skipped
  */
 public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
-    /** Limit for all files together. A state directory with 100,000 bans has about 10 MB. */
+    /** Limit for all files together. A large state directory has about 10 MB. */
     static final int MAX_BYTES = 64 << 20;
 
     /**

@@ -8,6 +8,7 @@ import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +99,37 @@ public final class SavedState {
         }
     }
 
+    /**
+     * Like {@link #read}, but parses each line by itself and skips the damaged lines. A damaged file is copied to
+     * {@code NAME.damaged}, because the next change overwrites it.
+     */
+    public <T> List<T> readLines(Parser<T> parser) {
+        String text = read(content -> content).orElse("");
+        List<T> parsed = new ArrayList<>();
+        int damaged = 0;
+        for (String line : text.lines().toList()) {
+            try {
+                parsed.add(parser.parse(line));
+            } catch (IOException | RuntimeException e) {
+                damaged++;
+            }
+        }
+        if (damaged > 0) {
+            log.error("{} is damaged, so {} of its lines are ignored; {}", path(), damaged, keepDamaged(text));
+        }
+        return parsed;
+    }
+
+    private String keepDamaged(String text) {
+        String copy = name + ".damaged";
+        try {
+            directory.write(copy, text);
+            return "a copy is kept as " + copy;
+        } catch (IOException e) {
+            return "no copy can be kept: " + IoErrorText.text(e);
+        }
+    }
+
     private synchronized void remember(String text) {
         if (latest == null) {
             latest = () -> text;
@@ -122,7 +154,7 @@ public final class SavedState {
      * text.
      *
      * @param delay the maximum time to wait for further changes
-     * @param text supplies at most 4 MB of text. It is called on the file's worker, possibly several times or not at
+     * @param text supplies at most 16 MB of text. It is called on the file's worker, possibly several times or not at
      *     all
      * @return a future that completes when the write ends, which may be never if the disk hangs. The result is an error
      *     message, or empty on success. Other callers may get the same future

@@ -39,7 +39,7 @@ public final class StateDirectory {
     public static final String SHARED_CONFIGURATION = "shared-configuration";
 
     /** Maximum size of a file that is read. Typical state files are a few kilobytes. */
-    private static final long MAX_BYTES = 4L << 20;
+    private static final long MAX_BYTES = 16L << 20;
 
     static final String FRESH = ".new";
     private static final String UNREADABLE = ".unreadable";
@@ -124,7 +124,8 @@ public final class StateDirectory {
             if (Files.size(file) > MAX_BYTES) {
                 throw new FileSystemException(file.toString(), null, "too large");
             }
-            return Optional.of(Files.readString(file));
+            // Malformed bytes are replaced, so that they spoil only their own line.
+            return Optional.of(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }

@@ -145,8 +145,7 @@ final class DocumentTable {
         if (repeatsAgain && roster.away().isEmpty()) {
             return known.orElseThrow();
         }
-        long now =
-                roster.clock().after(history.map(DocumentHistory::latestMillis).orElse(0L));
+        long now = roster.stampAfter(history.map(DocumentHistory::latestMillis).orElse(0L));
         return Revision.of(edit.key(), parents, content, edit.author(), Instant.ofEpochMilli(now), edit.comment())
                 .with(provenance);
     }

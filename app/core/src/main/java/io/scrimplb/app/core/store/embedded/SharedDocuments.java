@@ -5,6 +5,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.Edit;
@@ -111,7 +112,7 @@ final class SharedDocuments implements TableStorage<DocumentHistory> {
     }
 
     @Override
-    public CompletableFuture<List<Shard<DocumentHistory>>> read() {
+    public CompletableFuture<TableSnapshot<DocumentHistory>> read() {
         table.refresh();
         return CompletableFuture.completedFuture(DEFINITION.snapshot(table.all()));
     }

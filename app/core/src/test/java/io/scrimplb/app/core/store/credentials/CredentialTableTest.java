@@ -32,7 +32,7 @@ final class CredentialTableTest {
     }
 
     private static long digest(CredentialTable table) {
-        return table.storage().read().join().get(0).digest();
+        return table.storage().read().join().digest();
     }
 
     private static IssuedCredential session(String digit, Instant created) {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -60,7 +59,7 @@ class EnrollmentTest {
         Balancer(String id) {
             Peers peers = new Peers();
             files = new SavedStates(new StateDirectory(directory.resolve(id)), name -> worker);
-            Roster roster = new Roster(peers, files, worker, new HybridClock(clock, worker::nanoTime));
+            Roster roster = new Roster(peers, files, worker, clock);
             store = new CredentialStore(peers, roster, files, worker, clock);
             service = new EnrollmentService(store, () -> secrets, "scrimp");
             roster.open();
@@ -233,11 +232,7 @@ class EnrollmentTest {
                                 .entries()))
                 .contains(machine.id());
         var restarted = new CredentialStore(
-                new Peers(),
-                new Roster(new Peers(), two.files, worker, new HybridClock(clock, worker::nanoTime)),
-                two.files,
-                new ManualWorker(),
-                clock);
+                new Peers(), new Roster(new Peers(), two.files, worker, clock), two.files, new ManualWorker(), clock);
         restarted.open(new FeatureContext());
         assertThat(restarted.table().isRevoked(machine.id())).isTrue();
     }

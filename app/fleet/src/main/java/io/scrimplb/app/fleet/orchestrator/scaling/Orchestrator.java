@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <em>workers</em>, which collect measurements, and one is also the <em>master</em>, which makes the scaling decisions.
  * Thread-safe.
  *
- * <p>All decisions are made on one thread. Database access, Prometheus queries, provider calls and certificate checks
+ * <p>All decisions are made on one thread. Database access, Prometheus queries and provider calls
  * use separate threads, so that they cannot delay heartbeats.
  */
 public final class Orchestrator implements AutoCloseable {
@@ -68,10 +68,8 @@ public final class Orchestrator implements AutoCloseable {
     private final ScalingController controller;
     private final LoadCollector collector;
     private final Providers providers;
-    private final CertificateMonitor certificates;
     private final OrchestratorStatus status;
     private final Worker worker = Worker.named("orchestrator");
-    private final Worker probeWorker = Worker.named("orchestrator-certificates");
     private final Worker databaseWorker = Worker.named("orchestrator-database");
     private final Worker queryWorker = Worker.named("orchestrator-prometheus");
     private long beats;
@@ -107,7 +105,7 @@ public final class Orchestrator implements AutoCloseable {
         this.controller =
                 new ScalingController(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);
         this.status = new OrchestratorStatus(config.groups());
-        this.certificates = new CertificateMonitor(this::askForNames, new TlsProbe(), probeWorker, worker);
+
         this.collector = new LoadCollector(context, agent, topics, config);
         this.providers = new Providers(
                 config,
@@ -176,7 +174,6 @@ public final class Orchestrator implements AutoCloseable {
                 .toList();
         if (round) {
             collector.poll(share, self, worker);
-            certificates.poll(share, now);
         }
         collector.report(roles.master(), self, now);
         if (master) {
@@ -195,22 +192,6 @@ public final class Orchestrator implements AutoCloseable {
         master = false;
         status.withdraw();
         context.divideChecks().accept(Set.of(), Set.of());
-    }
-
-    private void askForNames(String id) {
-        if (id.equals(self)) {
-            agent.names().ifPresent(names -> certificates.receive(self, names, now()));
-        } else {
-            Duration timeout = Duration.ofMillis(CertificateMonitor.ASK_AGAIN_MILLIS);
-            context.peers()
-                    .ask(
-                            OrchestratorTopics.NAMES,
-                            id,
-                            "",
-                            timeout,
-                            worker,
-                            answer -> answer.ifPresent(listing -> certificates.receive(id, listing.names(), now())));
-        }
     }
 
     /**
@@ -286,7 +267,7 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     private void publish(ClusterView view, PeerView peers, List<Member> share, long now) {
-        List<Problem> found = new ArrayList<>(certificates.problems());
+        List<Problem> found = new ArrayList<>();
         local.flatMap(PrimaryLedgerStore::diskProblem).ifPresent(found::add);
         Optional<OrchestratorStatus.Leading> leading = Optional.empty();
         if (master) {
@@ -348,7 +329,7 @@ public final class Orchestrator implements AutoCloseable {
         // again.
         worker.close(CLOSE_LIMIT);
         withdraw();
-        List.of(probeWorker, databaseWorker, queryWorker).forEach(Worker::close);
+        List.of(databaseWorker, queryWorker).forEach(Worker::close);
         database.ifPresent(DatabaseLedgerStore::close);
     }
 }

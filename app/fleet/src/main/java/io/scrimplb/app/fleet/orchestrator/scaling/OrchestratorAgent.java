@@ -14,8 +14,6 @@ import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -23,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the requests that an orchestrator sends to this load balancer: to report its load, to list the host names it
- * serves, and to drain machines. The orchestrator may run elsewhere, so this agent is active even if the local
+ * Handles the requests that an orchestrator sends to this load balancer: to report its load
+ * and to drain machines. The orchestrator may run elsewhere, so this agent is active even if the local
  * configuration has no {@code orchestrator} section. Thread-safe.
  */
 public final class OrchestratorAgent {
@@ -72,20 +70,8 @@ public final class OrchestratorAgent {
                 worker,
                 (from, applications) ->
                         read(applications.stream().limit(MAX_APPLICATIONS).toList()));
-        peers.answerLater(
-                OrchestratorTopics.NAMES,
-                worker,
-                (from, empty) -> names().map(names -> CompletableFuture.completedFuture(new ServedName.Listing(names)))
-                        .orElseGet(Peers::noAnswer));
-        new OrchestratorTopics(peers).retirements.subscribe(worker, (from, ids) -> retire(ids));
-    }
 
-    /**
-     * Returns the served host names. Returns empty if this load balancer is not ready, because it may still be waiting
-     * for certificates.
-     */
-    Optional<List<ServedName>> names() {
-        return ready.getAsBoolean() ? Optional.of(ServedName.of(context.status().get())) : Optional.empty();
+        new OrchestratorTopics(peers).retirements.subscribe(worker, (from, ids) -> retire(ids));
     }
 
     /**

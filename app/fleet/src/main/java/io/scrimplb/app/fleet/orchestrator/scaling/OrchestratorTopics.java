@@ -18,12 +18,6 @@ public final class OrchestratorTopics {
     public static final String LOAD_REQUEST = "orchestrator-load";
 
     /**
-     * The topic for asking a load balancer which host names it serves over HTTPS; see {@link ServedName}. The request
-     * is empty.
-     */
-    public static final String NAMES_REQUEST = "orchestrator-names";
-
-    /**
      * The master orchestrator uses this topic to announce which members are being removed. A message is a list of
      * member IDs.
      */
@@ -58,14 +52,6 @@ public final class OrchestratorTopics {
      */
     static final Question<List<String>, LoadReport> LOAD =
             new Question<>(LOAD_REQUEST, STRINGS, Codec.of(LoadReport.class)).withResendInterval(Duration.ZERO);
-
-    /**
-     * Asks a load balancer for the host names that it serves. One that is not yet ready does not answer. Retrying is
-     * left to the {@link CertificateMonitor}, so automatic resending is disabled.
-     */
-    static final Question<String, ServedName.Listing> NAMES = new Question<>(
-                    NAMES_REQUEST, Codec.TEXT, Codec.of(ServedName.Listing.class))
-            .withResendInterval(Duration.ZERO);
 
     final Topic<List<String>> retirements;
     final Topic<Heartbeat> heartbeats;

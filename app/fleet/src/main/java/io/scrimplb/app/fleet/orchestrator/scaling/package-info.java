@@ -6,7 +6,6 @@
  * <ul>
  * <li>{@code OrchestratorRoles} picks the master orchestrator and divides the members among the orchestrators.
  * <li>{@code LoadCollector} sends load measurements to the master, and {@code LoadSnapshot} aggregates them.
- * <li>{@code CertificateMonitor} checks the members' TLS certificates.
  * <li>{@code Scaler} makes the scaling decisions.
  * <li>{@code ScalingController} records each decision in the {@code Ledger}. A {@code LedgerStore} must persist the
  * decision before the cloud provider is called.

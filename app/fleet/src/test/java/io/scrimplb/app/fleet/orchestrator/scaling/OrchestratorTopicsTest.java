@@ -38,7 +38,6 @@ beat|{"rank":"writer","ledger":{"term":2,"serial":7,"machines":[],"failures":{"b
     void eachRequestAndAnswerIsReadAndWrittenUnchanged() throws IOException {
         assertUnchanged(OrchestratorTopics.LOAD.requests(), "['blog']");
         assertUnchanged(OrchestratorTopics.LOAD.answers(), "{'capacity':true,'ready':false,'figures':{'/cpu':12.5}}");
-        assertUnchanged(OrchestratorTopics.NAMES.answers(), "{'names':[{'host':'a.test','port':443}]}");
     }
 
     private static <M> void assertUnchanged(Codec<M> codec, String sample) throws IOException {

@@ -9,6 +9,7 @@ import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.routing.control.RegistryAccess;
@@ -19,7 +20,6 @@ import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Member;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -190,18 +190,10 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         long now = worker.nanoTime();
         Duration elapsed = Duration.ofNanos(Math.min(now - lastTickNanos, LONGEST_TICK.toNanos()));
         lastTickNanos = now;
-        boolean changed = rollouts.tick(elapsed, meter, timestamp());
+        boolean changed = rollouts.tick(elapsed, meter, roster.clock().instant());
         measuring = meter.endTick();
         publish(++ticks % REPEAT_TICKS == 0);
         return changed;
-    }
-
-    /**
-     * Returns the timestamp for a rollout decision. It comes from the cluster's hybrid logical clock, so that decisions
-     * from different load balancers can be ordered even if their system clocks disagree.
-     */
-    private Instant timestamp() {
-        return Instant.ofEpochMilli(roster.clock().after(0));
     }
 
     /**
@@ -251,7 +243,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     }
 
     @Override
-    public CompletableFuture<List<Shard<RolloutMessage>>> read() {
+    public CompletableFuture<TableSnapshot<RolloutMessage>> read() {
         return control.ask(registry -> DEFINITION.snapshot(rollouts.messages()));
     }
 
@@ -292,8 +284,13 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         CompletableFuture<Decided> decided = new CompletableFuture<>();
         return control.change(registry -> {
                     try {
-                        List<RolloutPlan.Entry> changes =
-                                rollouts.decide(application, action, version, who, dryRun, timestamp());
+                        List<RolloutPlan.Entry> changes = rollouts.decide(
+                                application,
+                                action,
+                                version,
+                                who,
+                                dryRun,
+                                roster.clock().instant());
                         if (dryRun) {
                             decided.complete(new Decided(changes, Optional.empty()));
                             return false;

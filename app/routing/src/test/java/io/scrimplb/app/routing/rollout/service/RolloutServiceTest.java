@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.feature.Features;
-import io.scrimplb.app.core.peers.HybridClock;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -62,8 +61,7 @@ final class RolloutServiceTest {
             ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1));
             Peers peers = new Peers();
             files = new SavedStates(new StateDirectory(directory.resolve(id)), disk);
-            Roster roster =
-                    new Roster(peers, files, new ManualWorker(), new HybridClock(Clock.systemUTC(), System::nanoTime));
+            Roster roster = new Roster(peers, files, new ManualWorker(), Clock.systemUTC());
             rollouts = new RolloutService(
                     control,
                     cluster.registry.rollouts(),
