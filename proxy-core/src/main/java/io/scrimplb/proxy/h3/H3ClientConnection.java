@@ -201,9 +201,7 @@ final class H3ClientConnection extends SweepableHandler
         addresses.add(peer.inet());
         idleSinceNanos = loop.now();
         listener().counters().handshake(loop.index(), HandshakeResult.OK);
-        if (peer.addresses().isFromTheInternet()) {
-            listener().counters().publicQuicConnection(loop.index());
-        }
+
         if (context().bans().contains(peer.inet()) || !port.admission().admit(channel, peer.inet(), loop)) {
             closeSoon(Http3ErrorCode.H3_REQUEST_REJECTED);
             return;

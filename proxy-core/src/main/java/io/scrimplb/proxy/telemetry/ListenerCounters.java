@@ -9,8 +9,7 @@ public final class ListenerCounters {
     private static final int CLOSED = 1;
     private static final int BYTES_IN = 2;
     private static final int BYTES_OUT = 3;
-    private static final int PUBLIC_QUIC = 4;
-    private static final int HANDSHAKES = 5;
+    private static final int HANDSHAKES = 4;
     private static final int DROPPED = HANDSHAKES + HandshakeResult.values().length;
     private static final int SIZE = DROPPED + DropReason.values().length;
 
@@ -59,15 +58,6 @@ public final class ListenerCounters {
 
     public long dropped(DropReason reason) {
         return counters.sum(DROPPED + reason.ordinal());
-    }
-
-    /** Counts a QUIC connection from a remote public address, which shows that no firewall blocks the UDP port. */
-    public void publicQuicConnection(int loop) {
-        counters.add(loop, PUBLIC_QUIC, 1);
-    }
-
-    public long publicQuicConnections() {
-        return counters.sum(PUBLIC_QUIC);
     }
 
     /** Open client connections. */

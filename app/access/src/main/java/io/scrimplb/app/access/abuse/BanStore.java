@@ -29,7 +29,7 @@ final class BanStore {
     /** How long an operator's request waits for the load balancers to confirm that a change is on disk. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(5);
 
-    private static final Duration PURGE_INTERVAL = Duration.ofMinutes(10);
+    private static final Duration PURGE_INTERVAL = Duration.ofMinutes(5);
 
     private final Worker worker;
     private final Roster roster;

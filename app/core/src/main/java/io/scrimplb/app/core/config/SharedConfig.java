@@ -23,19 +23,22 @@ import java.util.stream.Collectors;
  * @param staticBackends the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
+ * @param overrideStamps see {@link #overrideMillis}
  */
 public record SharedConfig(
         SettingsDocument defaults,
         Map<String, ApplicationOverride> applications,
         Map<String, AdminState> members,
         List<ApplicationDefinition> staticBackends,
-        Optional<String> acmeEmail) {
+        Optional<String> acmeEmail,
+        Map<String, Long> overrideStamps) {
     public static final SharedConfig EMPTY =
-            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty());
+            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of());
 
     public SharedConfig {
         applications = Map.copyOf(applications);
         members = Map.copyOf(members);
+        overrideStamps = Map.copyOf(overrideStamps);
         staticBackends = List.copyOf(staticBackends);
     }
 
@@ -73,6 +76,11 @@ public record SharedConfig(
     /** Returns the override for an application, or an empty override if there is none. */
     public ApplicationOverride application(String name) {
         return applications.getOrDefault(name, ApplicationOverride.NONE);
+    }
+
+    /** Returns when an application's override was last written or deleted, in epoch milliseconds, or 0 if never. */
+    public long overrideMillis(String application) {
+        return overrideStamps.getOrDefault(application, 0L);
     }
 
     /** Returns the application names that an operator has reserved for a tenant, each mapped to that tenant. */

@@ -45,6 +45,7 @@ public final class SharedConfigReader {
 
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
+    private final Map<String, Long> overrideStamps;
     private final List<ApplicationDefinition> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
@@ -74,6 +75,7 @@ public final class SharedConfigReader {
         SharedConfig config = earlier.config();
         problems = new TreeMap<>(earlier.byDocument());
         members = new HashMap<>(config.members());
+        overrideStamps = new HashMap<>(config.overrideStamps());
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
@@ -87,7 +89,8 @@ public final class SharedConfigReader {
      */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
         SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
-        documents.forEach((kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text))));
+        documents.forEach(
+                (kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text), 0)));
         return reader.result();
     }
 
@@ -95,8 +98,9 @@ public final class SharedConfigReader {
      * Adds, replaces or removes a document.
      *
      * @param text a JSON object; empty to remove it
+     * @param stampMillis when the document was written or deleted, or 0 if the store has no record of it
      */
-    public void put(String kind, String name, Optional<String> text) {
+    public void put(String kind, String name, Optional<String> text, long stampMillis) {
         problems.remove(kind + "/" + name);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
@@ -104,6 +108,7 @@ public final class SharedConfigReader {
                 // once, on the first change.
                 applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
                 applications.remove(name);
+                overrideStamps.compute(name, (same, before) -> stampMillis == 0 ? null : stampMillis);
             }
             case DocumentSchema.MEMBERS -> members.remove(name);
             case DocumentSchema.STATIC_BACKENDS -> {
@@ -125,7 +130,7 @@ public final class SharedConfigReader {
 
     public Result result() {
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail),
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideStamps),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

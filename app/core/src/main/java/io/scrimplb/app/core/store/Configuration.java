@@ -24,6 +24,12 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         return Optional.ofNullable(documents.get(key)).flatMap(Document::content);
     }
 
+    /** Returns when a document was last written or deleted, in epoch milliseconds, or 0 if there is no record of it. */
+    public long stampMillis(DocumentKey key) {
+        Document document = documents.get(key);
+        return document == null ? 0 : document.current().time().toEpochMilli();
+    }
+
     /** Returns the JSON content of all documents of a kind, keyed by name. */
     public SortedMap<String, String> contents(String kind) {
         SortedMap<String, String> contents = new TreeMap<>();

@@ -296,9 +296,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader reader = new SharedConfigReader(earlier);
         for (DocumentKey key :
                 after.since(before).keys(document -> document.current().key())) {
-            if (!after.content(key).equals(before.content(key))) {
-                reader.put(key.kind(), key.name(), after.content(key));
-            }
+            reader.put(key.kind(), key.name(), after.content(key), after.stampMillis(key));
         }
         return reader.result();
     }
