@@ -51,23 +51,6 @@ public record ClientAddresses(
                 header != null && header.relayed());
     }
 
-    /** Returns whether the client is a remote host with a public address. */
-    public boolean isFromTheInternet() {
-        if (client == null || local == null || client.getAddress().equals(local.getAddress())) {
-            return false;
-        }
-        InetAddress address = client.getAddress();
-        byte[] bytes = address.getAddress();
-        // An IPv6 address is public if it is in 2000::/3. For IPv4, exclude the local ranges and 100.64.0.0/10, which
-        // VPNs such as Tailscale use.
-        return address instanceof Inet6Address
-                ? (bytes[0] & 0xe0) == 0x20
-                : !(address.isLoopbackAddress()
-                        || address.isSiteLocalAddress()
-                        || address.isLinkLocalAddress()
-                        || (bytes[0] == 100 && (bytes[1] & 0xc0) == 64));
-    }
-
     /** Returns a key for the client's IPv4 address or IPv6 /64 prefix. */
     public static long network(InetAddress address) {
         byte[] bytes = address.getAddress();

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Origin;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -10,10 +11,9 @@ import java.util.function.UnaryOperator;
  * A time-limited announcement of an endpoint, made through the admin API.
  *
  * @param endpoint the endpoint as the granting load balancer sees it; see {@link #seenFrom}
- * @param stampMillis when the lease was last renewed
- * @param definedMillis when the endpoint last changed. A mere renewal keeps this time
+ * @param stampMillis when the lease was last renewed. The application's origin tells when it last changed
  */
-record Lease(LeasedEndpoint endpoint, long stampMillis, long definedMillis, Terms terms) implements LeaseEntry {
+record Lease(LeasedEndpoint endpoint, long stampMillis, Terms terms) implements LeaseEntry {
     /**
      * @param by the name of the caller that last announced the endpoint
      * @param grantor the cluster address of the load balancer that received the announcement
@@ -36,7 +36,19 @@ record Lease(LeasedEndpoint endpoint, long stampMillis, long definedMillis, Term
         return new Lease(
                 new LeasedEndpoint(id(), reached.apply(endpoint.address()), endpoint.application(), facts),
                 stampMillis,
-                definedMillis,
                 terms);
+    }
+
+    /** Returns whether an announcement only renews this lease. */
+    boolean isRenewedBy(LeasedEndpoint announced) {
+        return endpoint.equals(
+                definedAt(announced, endpoint.application().origin().timeMillis()));
+    }
+
+    /** Returns the endpoint with its lease as the origin of its application. */
+    static LeasedEndpoint definedAt(LeasedEndpoint announced, long timeMillis) {
+        var origin = new Origin(Origin.Kind.LEASE, announced.id(), timeMillis);
+        return new LeasedEndpoint(
+                announced.id(), announced.address(), announced.application().withOrigin(origin), announced.facts());
     }
 }

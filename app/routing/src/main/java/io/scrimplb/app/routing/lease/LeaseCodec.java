@@ -27,7 +27,7 @@ final class LeaseCodec {
     /** @param lease empty for a tombstone */
     private record Line(String id, long stamp, Optional<Granted> lease) {}
 
-    private record Granted(long defined, Lease.Terms terms, InetAddress address, JsonNode announcement) {}
+    private record Granted(Lease.Terms terms, InetAddress address, JsonNode announcement) {}
 
     String encode(LeaseEntry entry) {
         Optional<Granted> granted = entry instanceof Lease lease ? Optional.of(toGranted(lease)) : Optional.empty();
@@ -41,8 +41,7 @@ final class LeaseCodec {
                 .toString();
         var announcement = new WireMessage.RelayedAnnouncement(
                 member, new Announcement(0, null, List.of(endpoint.application())), endpoint.facts());
-        return new Granted(
-                lease.definedMillis(), lease.terms(), endpoint.address(), announcements.toTree(announcement));
+        return new Granted(lease.terms(), endpoint.address(), announcements.toTree(announcement));
     }
 
     /** Throws an unchecked exception if the line is invalid. */
@@ -59,6 +58,6 @@ final class LeaseCodec {
                 granted.address(),
                 announced.announcement().applications().get(0),
                 announced.facts());
-        return new Lease(endpoint, line.stamp(), granted.defined(), granted.terms());
+        return new Lease(endpoint, line.stamp(), granted.terms());
     }
 }

@@ -138,7 +138,7 @@ public final class LeaseService implements Feature {
             LeasedEndpoint wanted = leased(request);
             Lease before = table.find(wanted.id());
             Lease lease = table.grant(wanted, request.length(), request.by());
-            boolean known = before != null && before.endpoint().equals(wanted);
+            boolean known = before != null && before.isRenewedBy(wanted);
             Duration timeout = known && !table.isSaving() ? CHECK_AGAIN : STORE_WAIT;
             CompletableFuture<Replication> stored = table.put(lease, timeout);
             return tried(lease, known).thenCombine(stored, Stored::new);

@@ -156,9 +156,8 @@ public final class LeaseTable {
                 Lease lease = stored.seenFrom(ownAddress.get());
                 Active before = active.put(
                         lease.id(), new Active(lease, codec.encode(lease).length()));
-                if (before == null
-                        || before.lease().definedMillis() != lease.definedMillis()
-                        || !before.lease().endpoint().equals(lease.endpoint())) {
+                if (before == null || !before.lease().endpoint().equals(lease.endpoint())) {
+
                     changes.leased(lease);
                 }
             }
@@ -220,10 +219,10 @@ public final class LeaseTable {
         long stamp = nextStamp(endpoint.id());
         var terms = new Lease.Terms(length, by, ownAddress.get(), cluster.text());
         Lease known = find(endpoint.id());
-        if (known != null && known.endpoint().equals(endpoint)) {
-            return new Lease(endpoint, stamp, known.definedMillis(), terms);
+        if (known != null && known.isRenewedBy(endpoint)) {
+            return new Lease(known.endpoint(), stamp, terms);
         }
-        Lease lease = new Lease(endpoint, stamp, stamp, terms);
+        Lease lease = new Lease(Lease.definedAt(endpoint, stamp), stamp, terms);
         int chars = codec.encode(lease).length();
         if (chars >= Topic.MAX_CHARS) {
             throw new LeaseException(

@@ -191,14 +191,22 @@ class LeaseHistoryTest {
         balancer.announce(BLOG, LENGTH);
         pass(Duration.ofSeconds(1));
         String saved = Files.readString(file(balancer));
-        long defined = balancer.table.find(BLOG.id()).definedMillis();
+        long defined =
+                balancer.table.find(BLOG.id()).endpoint().application().origin().timeMillis();
 
         var renewal = balancer.announce(BLOG, LENGTH);
         pass(Duration.ofSeconds(1));
 
         assertThat(renewal.getNow(null).message()).isEqualTo("saved on 1 of 1");
         assertThat(file(balancer)).hasContent(saved);
-        assertThat(balancer.table.find(BLOG.id()).definedMillis()).isEqualTo(defined);
+        assertThat(balancer.table
+                        .find(BLOG.id())
+                        .endpoint()
+                        .application()
+                        .origin()
+                        .timeMillis())
+                .isEqualTo(defined)
+                .isPositive();
     }
 
     @Test
