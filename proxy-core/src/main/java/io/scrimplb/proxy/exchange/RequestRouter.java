@@ -19,8 +19,8 @@ final class RequestRouter {
     private LocalReply reply = LocalReply.UNKNOWN_HOST;
 
     /**
-     * Finds the route for a request. Also normalises the path in {@code head} if routing or a filter depends on the
-     * path.
+     * Finds the route for a request. Also normalises the path in {@code head} if the route or a filter would
+     * otherwise depend on how an application reads it.
      *
      * @return the route, or null if there is none. In that case, {@link #reply} returns the error to send
      */
@@ -47,7 +47,9 @@ final class RequestRouter {
                 && (found == null || found.filters() == null || !found.filters().readsPath())) {
             return applicationOf(found);
         }
-        head.normalisePath();
+        if (needsNormalPath(head, routes)) {
+            head.normalisePath();
+        }
         return applicationOf(divided ? matchAllReadings(head, routes) : found);
     }
 
@@ -59,12 +61,26 @@ final class RequestRouter {
      */
     private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
         Route found = match(head, head.path().decoded(), routes);
-        int reach = Math.max(routes.reach(head, "", head.path()), head.path().reach(List.of(AcmeChallengeFilter.PATH)));
-        if (head.path().anyReading(reach, reading -> !Objects.equals(match(head, reading, routes), found))) {
+        if (hasOtherRoute(head, routes, found)) {
             reply = RequestPath.AMBIGUOUS;
             return null;
         }
         return found;
+    }
+
+    private static boolean needsNormalPath(RequestHead head, RouteTable routes) {
+        RequestPath path = head.path();
+        if (path.normalised().text().equals(path.text())) {
+            return false;
+        }
+        Route found = match(head, path.decoded(), routes);
+        return (routes.isDivided(head) && (hasOtherRoute(head, routes, found) || routes.mayResembleProtectedPath(head)))
+                || (found != null && found.filters() != null && found.filters().needsNormalPath(path));
+    }
+
+    private static boolean hasOtherRoute(RequestHead head, RouteTable routes, @Nullable Route found) {
+        int reach = Math.max(routes.reach(head, "", head.path()), head.path().reach(List.of(AcmeChallengeFilter.PATH)));
+        return head.path().anyReading(reach, reading -> !Objects.equals(match(head, reading, routes), found));
     }
 
     /** Returns the kind of redirect to HTTPS that the request's route asks for. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.RewrittenTarget;
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderField;
@@ -52,6 +53,10 @@ public final class RequestWriter {
     private static final byte[] SLASH = {'/'};
     private static final byte[] ASTERISK = {'*'};
 
+    private static final int NO_LINE = -1;
+    private static final int HTTP_PORT = 80;
+    private static final int HTTPS_PORT = 443;
+
     private RequestWriter() {}
 
     /**
@@ -97,7 +102,7 @@ public final class RequestWriter {
             out.crlf();
             protoLine(peer, out);
             authorityLine(X_FORWARDED_HOST, head, peer, out);
-            portLine(peer, out);
+            portLine(head, peer, NO_LINE, NO_LINE, out);
         }
         if (edits == null || !edits.drops(X_REAL_IP, 0, X_REAL_IP.length - ": ".length())) {
             out.put(X_REAL_IP);
@@ -212,8 +217,8 @@ public final class RequestWriter {
      */
     private static void extendForwarding(RequestHead head, ClientPeer peer, byte @Nullable [] client, HeadBuffer out) {
         HeaderLines lines = head.lines;
-        boolean protoGiven = false;
-        boolean hostGiven = false;
+        int protoLine = NO_LINE;
+        int hostLine = NO_LINE;
         boolean portGiven = false;
         out.put(X_FORWARDED_FOR);
         for (int i = 0; i < lines.count; i++) {
@@ -224,22 +229,22 @@ public final class RequestWriter {
                         out.put(LIST_SEPARATOR);
                     }
                 }
-                case HeaderField.X_FORWARDED_PROTO -> protoGiven = true;
-                case HeaderField.X_FORWARDED_HOST -> hostGiven = true;
+                case HeaderField.X_FORWARDED_PROTO -> protoLine = protoLine == NO_LINE ? i : protoLine;
+                case HeaderField.X_FORWARDED_HOST -> hostLine = hostLine == NO_LINE ? i : hostLine;
                 case HeaderField.X_FORWARDED_PORT -> portGiven = true;
                 default -> {}
             }
         }
         out.put(client == null ? peer.address() : client);
         out.crlf();
-        if (!protoGiven) {
+        if (protoLine == NO_LINE) {
             protoLine(peer, out);
         }
-        if (!hostGiven) {
+        if (hostLine == NO_LINE) {
             authorityLine(X_FORWARDED_HOST, head, peer, out);
         }
         if (!portGiven) {
-            portLine(peer, out);
+            portLine(head, peer, hostLine, protoLine, out);
         }
     }
 
@@ -247,10 +252,45 @@ public final class RequestWriter {
         out.put(peer.secure() ? X_FORWARDED_PROTO_HTTPS : X_FORWARDED_PROTO);
     }
 
-    private static void portLine(ClientPeer peer, HeadBuffer out) {
+    /**
+     * Writes the port of the URL that the client requested. Behind another proxy or a port mapping, it differs from the
+     * port of our socket.
+     *
+     * @param hostLine the index of a trusted {@code X-Forwarded-Host}, or {@link #NO_LINE}
+     * @param protoLine the index of a trusted {@code X-Forwarded-Proto}, or {@link #NO_LINE}
+     */
+    private static void portLine(RequestHead head, ClientPeer peer, int hostLine, int protoLine, HeadBuffer out) {
+        int start = hostLine == NO_LINE ? head.authorityStart : head.lines.valueStart[hostLine];
+        int end = hostLine == NO_LINE ? head.authorityEnd : firstElementEnd(head, hostLine);
+        int digits = end;
+        while (digits > start && Character.isDigit(head.bytes[digits - 1])) {
+            digits--;
+        }
         out.put(X_FORWARDED_PORT);
-        out.putNumber(peer.local().getPort());
+        if (digits > start && digits < end && head.bytes[digits - 1] == ':') {
+            out.put(head.bytes, digits, end);
+        } else if (start == end) {
+            out.putNumber(peer.local().getPort());
+        } else {
+            boolean secure = protoLine == NO_LINE ? peer.secure() : namesTls(head, protoLine);
+            out.putNumber(secure ? HTTPS_PORT : HTTP_PORT);
+        }
         out.crlf();
+    }
+
+    private static boolean namesTls(RequestHead head, int protoLine) {
+        int start = head.lines.valueStart[protoLine];
+        int end = firstElementEnd(head, protoLine);
+        return Ascii.equals(head.bytes, start, end, "https") || Ascii.equals(head.bytes, start, end, "wss");
+    }
+
+    /** Returns the end of the first element of a list, which the proxy nearest to the client has written. */
+    private static int firstElementEnd(RequestHead head, int line) {
+        int end = head.lines.valueStart[line];
+        while (end < head.lines.valueEnd[line] && head.bytes[end] != ',' && head.bytes[end] != ' ') {
+            end++;
+        }
+        return end;
     }
 
     /**

@@ -202,6 +202,13 @@ final class ConditionMatcher {
         return mismatch(path) == null;
     }
 
+    /** Returns whether the path matches in some of its readings, but not in all. */
+    boolean dependsOnReading(RequestPath path) {
+        boolean fits = fitsPath(path.decoded());
+        return path.anyReading(reach(path), other -> fitsPath(other) != fits)
+                || (!suffixes.isEmpty() && fitsSuffix(path) != fitsSuffix(path.normalised()));
+    }
+
     /**
      * Returns whether the condition matches an {@linkplain RequestPath#aliases alias} of the path. For example, {@code
      * /index.php/admin} has the alias {@code /admin}. Aliases are considered only in {@link Reading#BROAD} mode.

@@ -146,6 +146,15 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     @Override
+    public boolean needsNormalPath(RequestPath path) {
+        if (written.when.dependsOnReading(path)
+                || written.unless.stream().anyMatch(exception -> exception.dependsOnReading(path))) {
+            return true;
+        }
+        return written.when.fitsPath(path.decoded()) && filter.needsNormalPath(path);
+    }
+
+    @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         RequestFilter action = judge(ParsedRequest.of(request)).action;
         if (action == null && filter instanceof HeadersFilter headers) {

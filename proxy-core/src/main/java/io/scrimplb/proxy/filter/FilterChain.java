@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -489,6 +490,11 @@ public final class FilterChain {
     /** Whether any filter {@linkplain RequestFilter#readsPath reads the path}. */
     public boolean readsPath() {
         return readsPath;
+    }
+
+    /** Whether any filter {@linkplain RequestFilter#needsNormalPath needs the path to be normalised}. */
+    public boolean needsNormalPath(RequestPath path) {
+        return Arrays.stream(filters).anyMatch(filter -> filter.needsNormalPath(path));
     }
 
     public boolean rewritesPaths() {

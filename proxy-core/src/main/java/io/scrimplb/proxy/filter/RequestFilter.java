@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.FilterSpec;
 import org.jspecify.annotations.Nullable;
 
@@ -46,13 +47,18 @@ public interface RequestFilter extends FilterSpec {
      */
     default void validate() {}
 
-    /**
-     * Returns whether this filter's behaviour depends on the request path. If so, the proxy {@linkplain
-     * io.scrimplb.proxy.http.RequestPath#normalised normalises} the path first, so that all of the application's
-     * filters and the application itself see the same path.
-     */
+    /** Returns whether this filter's behaviour depends on the request path; see {@link #needsNormalPath}. */
     default boolean readsPath() {
         return false;
+    }
+
+    /**
+     * Returns whether the proxy must {@linkplain RequestPath#normalised normalise} a path before the filters run, so
+     * that this filter and the application agree on its meaning. By default, a filter that {@linkplain #readsPath reads
+     * the path} accepts only one irregularity: the two slashes of an embedded URL.
+     */
+    default boolean needsNormalPath(RequestPath path) {
+        return readsPath() && !path.normalised().text().equals(path.text().replace("://", ":/"));
     }
 
     /**

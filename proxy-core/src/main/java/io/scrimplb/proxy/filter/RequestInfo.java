@@ -11,7 +11,7 @@ import java.util.Optional;
  * An immutable copy of a request head. Safe to pass to other threads.
  *
  * @param host the lower-case host without the port; empty if the request has none
- * @param target the path and query, still percent-encoded. The path has been normalised if a route or filter
+ * @param target the path and query, still percent-encoded. The path may have been normalised if a route or filter
  *     {@linkplain RequestFilter#readsPath depends on it}
  * @param path the decoded path, without dot segments or repeated slashes. It is not necessarily safe as a file name
  * @param headers the headers in HTTP/1.1 form, regardless of the client's protocol

@@ -61,6 +61,22 @@ final class RewriteFilter implements RequestFilter {
         return !path.isEmpty();
     }
 
+    @Override
+    public boolean needsNormalPath(RequestPath asked) {
+        if (path.isEmpty() || whole) {
+            return false;
+        }
+        String prefix = prefixOf(asked.decoded());
+        // Under another prefix, dot segments and leading slashes in the rest of the path would change their meaning.
+        return hasOtherPrefix(asked, prefix)
+                || (prefix != null
+                        && RequestPath.of(after(asked.text(), prefix)).mayLoseSegments());
+    }
+
+    private boolean hasOtherPrefix(RequestPath asked, @Nullable String prefix) {
+        return asked.anyReading(asked.reach(prefixes), reading -> !Objects.equals(prefixOf(reading), prefix));
+    }
+
     /**
      * Replaces the prefix of a decoded path. Returns null if no configured prefix matches. The result can be an empty
      * string, for example when the prefix {@code /app} is stripped from the path {@code /app}.
@@ -116,7 +132,7 @@ final class RewriteFilter implements RequestFilter {
         RequestHead head = request.head();
         RequestPath asked = head.path();
         String prefix = prefixOf(asked.decoded());
-        if (asked.anyReading(asked.reach(prefixes), reading -> !Objects.equals(prefixOf(reading), prefix))) {
+        if (hasOtherPrefix(asked, prefix)) {
             return RequestPath.AMBIGUOUS;
         }
         if (prefix == null) {

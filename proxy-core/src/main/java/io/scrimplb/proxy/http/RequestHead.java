@@ -382,14 +382,11 @@ public final class RequestHead {
 
     /**
      * Replaces the path with its {@linkplain RequestPath#normalised normalised form}.
-     *
-     * <p>A signed S3 request keeps its path, because any change breaks the signature. This cannot bypass access rules,
-     * which check every interpretation of a path. Paths like {@code /a/../b} are normalised even if signed.
      */
     public void normalisePath() {
         RequestPath sent = path();
         RequestPath normal = sent.normalised();
-        if (normal.text().equals(sent.text()) || (isSignedForS3() && !sent.mayLoseSegments())) {
+        if (normal.text().equals(sent.text())) {
             return;
         }
         // Overwrite the path in place. If the normalised path is shorter, make it end where the old one ended, so that
@@ -401,12 +398,6 @@ public final class RequestHead {
             targetStart = pathStart;
         }
         path = normal;
-    }
-
-    private boolean isSignedForS3() {
-        return Ascii.contains(bytes, pathEnd, targetEnd, "x-amz-signature=")
-                || Ascii.contains(bytes, pathEnd, targetEnd, "awsaccesskeyid=")
-                || values("authorization").stream().anyMatch(value -> value.startsWith("AWS"));
     }
 
     /** Parses {@code host[:port]}; false if it is invalid. */

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * but leads to a protected page. To prevent that, this class provides three views of a path:
  *
  * <ul>
- * <li>The {@linkplain #normalised normalised} path is forwarded to the application whenever a route or filter depends
- * on the path. Normalising does not decode reserved characters, so some ambiguity remains.
+ * <li>The {@linkplain #normalised normalised} path is forwarded to the application if the route or a filter
+ * would otherwise depend on how the path is read. Normalising does not decode reserved characters, so some ambiguity remains.
  * <li>A <em>reading</em> is one possible interpretation of the path. For example, {@code /b} is a reading of {@code
  * /a/..;/b}. {@linkplain #anyReading All readings} must select the same route and filters. Otherwise the request is
  * refused as {@link #AMBIGUOUS}.
@@ -143,6 +143,7 @@ public final class RequestPath {
 
     // The following fields are computed lazily, without locking. Threads can race only on the shared ROOT instance, and
     // they all compute the same immutable values.
+    private @Nullable RequestPath normalised;
     private @Nullable String decoded;
     private @Nullable String fullyDecoded;
     private @Nullable String beginning;
@@ -269,8 +270,13 @@ public final class RequestPath {
      * stays as it is, including {@code %2F} and {@code %25}. The result is never longer than this path.
      */
     public RequestPath normalised() {
-        String normal = resolve(decode(text, RequestPath::isUnreserved));
-        return normal.equals(text) ? this : new RequestPath(normal);
+        RequestPath known = normalised;
+        if (known == null) {
+            String normal = resolve(decode(text, RequestPath::isUnreserved));
+            known = normal.equals(text) ? this : new RequestPath(normal);
+            normalised = known;
+        }
+        return known;
     }
 
     /**

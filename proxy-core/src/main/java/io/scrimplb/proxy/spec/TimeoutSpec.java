@@ -27,7 +27,7 @@ public record TimeoutSpec(
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(60),
                 Duration.ofSeconds(3),
-                Duration.ofSeconds(60),
+                Duration.ofMinutes(10),
                 Duration.ofHours(1),
                 Duration.ofSeconds(30));
     }

@@ -76,7 +76,6 @@ public final class Dialer implements LocalEndpoint.Finder {
     }
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final long VERDICT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MAX_TIMEOUT_MILLIS = 600_000;
     private static final Logger log = LoggerFactory.getLogger(Dialer.class);
 
@@ -88,11 +87,6 @@ public final class Dialer implements LocalEndpoint.Finder {
 
     /** The open UDP links that have a socket on this host, keyed by the socket's address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
-
-    /** Caches whether each UDP endpoint is a forbidden admin address. Cleared every ten seconds. */
-    private final Map<InetSocketAddress, Boolean> verdicts = new ConcurrentHashMap<>();
-
-    private volatile long verdictsNanos = System.nanoTime();
 
     private final List<LocalEndpoint.Finder> finders = new CopyOnWriteArrayList<>();
     private volatile @Nullable Tunnels tunnels;
@@ -232,7 +226,7 @@ public final class Dialer implements LocalEndpoint.Finder {
      */
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
-        if (refusesFlows(endpoint, loop.now())) {
+        if (refuses(endpoint)) {
             link.fail(new ConnectFailures.AdminAddressException());
             return;
         }
@@ -269,29 +263,12 @@ public final class Dialer implements LocalEndpoint.Finder {
     public void adopt(Loop loop, int descriptor, InetSocketAddress endpoint, DatagramLink link) {
         DatagramChannel socket = new EpollDatagramChannel(descriptor);
         register(loop, socket, link, () -> {
-            if (endpoint.equals(socket.remoteAddress()) && !refusesFlows(endpoint, loop.now())) {
+            if (endpoint.equals(socket.remoteAddress()) && !refuses(endpoint)) {
                 link.opened();
             } else {
                 link.fail(new IOException("the inherited socket is not usable"));
             }
         });
-    }
-
-    /**
-     * Returns whether UDP traffic to this endpoint is forbidden because the address belongs to an admin server. Caching
-     * the result is safe: admin servers use only TCP, so a datagram sent by mistake cannot reach them.
-     */
-    private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
-        if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
-            verdictsNanos = nowNanos;
-            verdicts.clear();
-        }
-        Boolean verdict = verdicts.get(endpoint);
-        if (verdict == null) {
-            verdict = refuses(endpoint);
-            verdicts.put(endpoint, verdict);
-        }
-        return verdict;
     }
 
     private void register(Loop loop, Channel channel, DatagramLink link, Runnable next) {

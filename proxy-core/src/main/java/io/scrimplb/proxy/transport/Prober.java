@@ -6,6 +6,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 public final class Prober {
     /** Maximum number of concurrent connection attempts in {@code probeAll}. */
     public static final int PARALLEL = 256;
+
+    private static final Duration CHOICE_TIMEOUT = Duration.ofMillis(1_500);
 
     /** The result of an attempt to connect, ordered from the most to the least conclusive. */
     public enum Result {
@@ -169,6 +172,26 @@ public final class Prober {
             waiting.forEach(address -> results.put(address, Result.LOCAL_FAILURE));
         }
         return results;
+    }
+
+    /**
+     * Chooses among the addresses of a host name. Returns the first that listens on the TCP port, or the very first if
+     * none does. A single address is not probed. Blocks for up to three seconds.
+     *
+     * @param hosts at least one address, in order of preference
+     */
+    public static InetAddress choose(List<InetAddress> hosts, int port) {
+        List<InetSocketAddress> all =
+                hosts.stream().map(host -> new InetSocketAddress(host, port)).toList();
+        if (all.size() == 1 || probeAll(all.subList(0, 1), CHOICE_TIMEOUT).containsValue(Result.LISTENING)) {
+            return hosts.get(0);
+        }
+        Map<InetSocketAddress, Result> others = probeAll(all.subList(1, all.size()), CHOICE_TIMEOUT);
+        return all.stream()
+                .filter(address -> others.get(address) == Result.LISTENING)
+                .findFirst()
+                .orElse(all.get(0))
+                .getAddress();
     }
 
     private static void start(InetSocketAddress address, Selector selector, Map<InetSocketAddress, Result> results) {

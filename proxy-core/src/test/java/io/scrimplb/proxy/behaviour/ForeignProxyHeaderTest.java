@@ -83,7 +83,7 @@ class ForeignProxyHeaderTest {
                     .isEqualTo(200);
             MessageHead head = endpoint.next().head();
             assertThat(head.all("X-Forwarded-For")).containsExactly("127.0.0.1");
-            assertThat(head.all("X-Forwarded-Port")).containsExactly(String.valueOf(port));
+            assertThat(head.all("X-Forwarded-Port")).containsExactly("80");
         }
     }
 

@@ -12,6 +12,8 @@ import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Which header lines reach an endpoint, and in which form. See package {@code strict} for what clients must not be able to forge.
@@ -136,6 +138,21 @@ class HeaderForwardingTest {
         assertThat(head.all("X-Forwarded-Proto")).containsExactly("https");
         assertThat(head.all("X-Forwarded-Host")).containsExactly("shop.test");
         assertThat(head.all("X-Forwarded-Port")).containsExactly("443");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "https | Accept: */* | 443",
+                "http | Accept: */* | 80",
+                "HTTPS, http | X-Forwarded-Host: [::1] | 443",
+                "https | X-Forwarded-Host: shop.test:8443, inner:81 | 8443"
+            })
+    void thePortIsThatOfTheUrlWhichTheClientOfATrustedProxyRequested(String scheme, String header, String port)
+            throws Exception {
+        assertThat(forwardedFromTrusted("X-Forwarded-Proto: " + scheme, header).all("X-Forwarded-Port"))
+                .containsExactly(port);
     }
 
     @Test

@@ -69,7 +69,7 @@ class ProxyHeaderTest {
 
             assertThat(head.startLine()).isEqualTo("GET /a HTTP/1.1");
             assertThat(head.all("X-Forwarded-For")).containsExactly("192.0.2.7");
-            assertThat(head.all("X-Forwarded-Port")).containsExactly("8443");
+            assertThat(head.all("X-Forwarded-Port")).containsExactly("80");
             assertThat(log.next().clientAddress().getHostAddress()).isEqualTo("192.0.2.7");
         }
     }

@@ -178,8 +178,7 @@ class VersionPairsTest {
         assertThat(request.all("X-Forwarded-For")).containsExactly("127.0.0.1");
         assertThat(request.all("X-Forwarded-Proto")).containsExactly("http");
         assertThat(request.all("X-Forwarded-Host")).containsExactly("a.test:81");
-        assertThat(request.all("X-Forwarded-Port"))
-                .containsExactly(String.valueOf(proxy.web().getPort()));
+        assertThat(request.all("X-Forwarded-Port")).containsExactly("81");
         assertThat(request.all("X-Request-Id")).hasSize(1);
         assertThat(request.has("Forwarded")).isFalse();
     }

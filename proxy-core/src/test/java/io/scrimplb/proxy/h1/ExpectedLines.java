@@ -90,7 +90,14 @@ final class ExpectedLines {
         anew.put("x-real-ip", List.of(H1UnderTest.CLIENT));
         givenOr(anew, read, trusted, "x-forwarded-proto", "http");
         givenOr(anew, read, trusted, "x-forwarded-host", authority(read));
-        givenOr(anew, read, trusted, "x-forwarded-port", H1UnderTest.LOCAL_PORT);
+        givenOr(
+                anew,
+                read,
+                trusted,
+                "x-forwarded-port",
+                port(
+                        anew.get("x-forwarded-proto").get(0),
+                        anew.get("x-forwarded-host").get(0)));
         List<FieldLine> ids = read.all("x-request-id");
         boolean decent = ids.size() == 1 && ids.get(0).value().matches("[0-9A-Za-z._:+/=@-]{1,128}");
         anew.put("x-request-id", List.of(decent ? ids.get(0).value() : ANY_ID));
@@ -216,5 +223,13 @@ final class ExpectedLines {
     static List<FieldLine> without(List<FieldLine> lines, Set<String> names) {
         return new ArrayList<>(
                 lines.stream().filter(line -> !names.contains(line.lowerName())).toList());
+    }
+
+    private static String port(String schemes, String hosts) {
+        String host = hosts.split("[, ]", -1)[0];
+        if (host.matches("(?s).*:[0-9]+")) {
+            return host.substring(host.lastIndexOf(':') + 1);
+        }
+        return host.isEmpty() ? H1UnderTest.LOCAL_PORT : schemes.matches("(?is)(https|wss)([, ].*)?") ? "443" : "80";
     }
 }

@@ -55,7 +55,9 @@ final class Wire {
     /** The same with the client's own request id and the host as the client wrote it. */
     static String arrivedWithId(String requestId, String host, String... lines) {
         return String.join("\r\n", lines) + "\r\nX-Forwarded-For: 127.0.0.1\r\nX-Forwarded-Proto: http\r\n"
-                + "X-Forwarded-Host: " + host + "\r\nX-Forwarded-Port: {port}\r\nX-Real-IP: 127.0.0.1\r\nX-Request-Id: "
+                + "X-Forwarded-Host: " + host + "\r\nX-Forwarded-Port: "
+                + (host.matches(".*:[^\\]]+") ? host.substring(host.lastIndexOf(':') + 1) : "80")
+                + "\r\nX-Real-IP: 127.0.0.1\r\nX-Request-Id: "
                 + requestId
                 + "\r\nCDN-Loop: scrimp\r\n\r\n";
     }

@@ -228,7 +228,8 @@ class PhpBesideNginxIT {
             seen.keySet().retainAll(Set.of("status", "location", "content-range"));
         }
         seen.keySet().removeAll(NOT_COMPARED);
-        seen.replace("SERVER_PORT", Integer.toString(port), "the listen port");
+        // nginx names its socket, whereas we name the port of the requested URL.
+        seen.replace("SERVER_PORT", Integer.toString(port), "80");
         seen.computeIfPresent("REMOTE_PORT", (name, value) -> value.replaceAll("[1-9][0-9]+", "a port"));
         seen.computeIfPresent("etag", (name, value) -> seen.containsKey("x-script") ? value : "a tag");
         return seen;

@@ -172,7 +172,7 @@ class PhpIT {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             assertThat(socket.getInputStream())
                     .asString(StandardCharsets.US_ASCII)
-                    .endsWith("HTTP/1.0 127.0.0.9 " + socket.getLocalPort() + " " + port);
+                    .endsWith("HTTP/1.0 127.0.0.9 " + socket.getLocalPort() + " 80");
         }
     }
 

@@ -153,7 +153,7 @@ class TreeIT {
                 .contains(
                         "x-forwarded-for=203.0.113.9,",
                         "x-forwarded-proto=https",
-                        "x-forwarded-port=" + top.port(),
+                        "x-forwarded-port=443",
                         "x-request-id=mine",
                         "traceparent=" + trace,
                         "cdn-loop=scrimp, scrimp-child, scrimp-child");

@@ -7,6 +7,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet6Address;
@@ -43,9 +44,9 @@ public final class StaticBackends implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(StaticBackends.class);
     /**
      * The interval at which all host names are resolved again. Together with the JDK's 30 s DNS cache, this means that
-     * a change is noticed within 40 s.
+     * a change is noticed within 32 s.
      */
-    private static final long INTERVAL_SECONDS = 10;
+    private static final long INTERVAL_SECONDS = 2;
     /** How long startup or a reload waits for DNS lookups. Late results are applied when they arrive. */
     private static final long WAIT_SECONDS = 5;
 
@@ -54,15 +55,15 @@ public final class StaticBackends implements AutoCloseable {
     private final Worker worker = Worker.named("static-names");
     private boolean repeating;
     /** Host names whose latest lookup failed. Modified only on the worker thread. */
-    private final Set<String> failing = ConcurrentHashMap.newKeySet();
+    private final Set<HostPort> failing = ConcurrentHashMap.newKeySet();
 
     private List<ApplicationDefinition> configured = List.of();
-    private Map<String, List<InetAddress>> known = Map.of();
+    private Map<HostPort, List<InetAddress>> known = Map.of();
 
     /** The resolved form of each element of {@link #configured}. */
     private List<StaticBackend> made = List.of();
 
-    private Set<String> names = Set.of();
+    private Set<HostPort> names = Set.of();
 
     /** @param changed called with all applications when an address changes; must not block */
     public StaticBackends(HostLookup lookup, Consumer<List<StaticBackend>> changed) {
@@ -138,8 +139,8 @@ public final class StaticBackends implements AutoCloseable {
 
     /** Resolves every host name once. May block for a long time. */
     void lookUp() {
-        Map<String, List<InetAddress>> found = new HashMap<>();
-        for (String name : names()) {
+        Map<HostPort, List<InetAddress>> found = new HashMap<>();
+        for (HostPort name : names()) {
             List<InetAddress> addresses = addresses(name);
             if (!addresses.isEmpty()) {
                 found.put(name, addresses);
@@ -148,8 +149,8 @@ public final class StaticBackends implements AutoCloseable {
         take(found);
     }
 
-    private synchronized void take(Map<String, List<InetAddress>> found) {
-        Map<String, List<InetAddress>> next = new HashMap<>(known);
+    private synchronized void take(Map<HostPort, List<InetAddress>> found) {
+        Map<HostPort, List<InetAddress>> next = new HashMap<>(known);
         next.putAll(found);
         next.keySet().retainAll(names());
         if (!next.equals(known)) {
@@ -160,13 +161,11 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     /** Returns the sorted addresses of a host name, or an empty list if the lookup fails. */
-    private List<InetAddress> addresses(String name) {
+    private List<InetAddress> addresses(HostPort name) {
         try {
-            InetAddress[] all = lookup.resolve(name);
+            InetAddress[] all = lookup.resolve(name.host());
             failing.remove(name);
-            // Use either IPv4 or IPv6, whichever the resolver lists first. This host or the application may not support
-            // both.
-            boolean version6 = all[0] instanceof Inet6Address;
+            boolean version6 = usesIpv6(name, all);
             return Arrays.stream(all)
                     .filter(address -> address instanceof Inet6Address == version6)
                     .sorted(Comparator.comparing(InetAddress::getAddress, Arrays::compareUnsigned))
@@ -177,33 +176,52 @@ public final class StaticBackends implements AutoCloseable {
             if (isKnown(name) && failing.add(name)) {
                 log.warn(
                         "static-backends: the host name {} no longer resolves; its last known addresses stay in use",
-                        name);
+                        name.host());
             }
             return List.of();
         }
+    }
+
+    /**
+     * Chooses the address family at which the application listens. Using both would count each machine twice. The
+     * present family is preferred, and then the one that the resolver lists first.
+     */
+    private boolean usesIpv6(HostPort name, InetAddress[] all) {
+        if (Arrays.stream(all).map(Inet6Address.class::isInstance).distinct().count() == 1) {
+            return all[0] instanceof Inet6Address;
+        }
+        boolean preferred;
+        synchronized (this) {
+            preferred = known.getOrDefault(name, List.of(all)).get(0) instanceof Inet6Address;
+        }
+        List<InetAddress> ordered = Arrays.stream(all)
+                .sorted(Comparator.comparing(address -> address instanceof Inet6Address != preferred))
+                .toList();
+        return Prober.choose(ordered, name.port()) instanceof Inet6Address;
     }
 
     /** Returns a problem for each host name that used to resolve but no longer does. */
     public List<Problem> problems() {
         return failing.stream()
                 .filter(this::isKnown)
+                .map(HostPort::host)
+                .distinct()
                 .map(name -> RoutingProblem.HOST_NAME_UNRESOLVED.about(name))
                 .toList();
     }
 
-    private synchronized boolean isKnown(String name) {
+    private synchronized boolean isKnown(HostPort name) {
         return known.containsKey(name);
     }
 
-    private synchronized Set<String> names() {
+    private synchronized Set<HostPort> names() {
         return names;
     }
 
-    private static Set<String> hostNames(List<ApplicationDefinition> backends) {
+    private static Set<HostPort> hostNames(List<ApplicationDefinition> backends) {
         return backends.stream()
                 .flatMap(backend -> backend.addresses().stream())
-                .map(HostPort::host)
-                .filter(host -> IpLiteral.parse(host).isEmpty())
+                .filter(address -> IpLiteral.parse(address.host()).isEmpty())
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
@@ -244,7 +262,7 @@ public final class StaticBackends implements AutoCloseable {
         if (IpLiteral.parse(address.host()).isPresent()) {
             return List.of(new InetSocketAddress(address.host(), address.port()));
         }
-        List<InetAddress> found = known.get(address.host());
+        List<InetAddress> found = known.get(address);
         return found == null
                 ? List.of(InetSocketAddress.createUnresolved(address.host(), address.port()))
                 : found.stream()

@@ -9,6 +9,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -67,10 +68,14 @@ class StaticBackendsTest {
     }
 
     @Test
-    void onlyThePreferredAddressFamilyIsUsed() {
-        dns.put("localhost", List.of("127.0.0.1", "::1"));
+    void theAddressFamilyAtWhichTheApplicationListensIsUsed() throws Exception {
+        dns.put("localhost", List.of("::1", "127.0.0.1"));
+        try (var application = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            backends.use(() -> List.of(
+                    shop().get(0).withAddresses(List.of(new HostPort("localhost", application.getLocalPort())))));
 
-        assertThat(use("localhost")).containsExactly(at("127.0.0.1"));
+            assertThat(last()).containsExactly((InetSocketAddress) application.getLocalSocketAddress());
+        }
     }
 
     @Test

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ final class OidcLogin implements Login {
     private final String prefix;
     private final String callback;
     private final String logout;
+    private final AtomicBoolean warnedOfLongUrl = new AtomicBoolean();
 
     OidcLogin(LoginConfig login, LoginConfig.Oidc config, AuthContext context, Logouts logouts) {
         Clock clock = Clock.systemUTC();
@@ -119,6 +121,12 @@ final class OidcLogin implements Login {
                         .insert(BROWSER_NAME_CHARS, '=')
                         .toString());
         LoginAttempt attempt = LoginAttempt.begin(browser.origin(), browser.target(), rule.groups(), sessions.now());
+        // Any stranger can cause this warning, so it is logged only once.
+        if (attempt.target().length() < browser.target().length() && !warnedOfLongUrl.getAndSet(true)) {
+            log.warn(
+                    "a URL of {} is too long to be kept during a login; the user has to open it again afterwards",
+                    browser.site());
+        }
         String state = id.substring(0, BROWSER_NAME_CHARS) + keys.seal(attempt, browser.site(), id);
         return LoginPages.redirect(302, found.loginUrl(config, attempt, attempt.origin() + callback, state))
                 .withHeader(
@@ -202,6 +210,18 @@ final class OidcLogin implements Login {
     private LocalReply logIn(User user, LoginAttempt attempt, BrowserRequest browser, SessionKeys keys) {
         Sessions.Known earlier = sessions.of(browser);
         Session session = Session.of(user, attempt, earlier == null ? null : earlier.session(), sessions.now());
+        int passed = session.user().listableGroups().size();
+        long all = user.groups().stream().distinct().count();
+        if (passed < all) {
+            log.warn(
+                    "applications get only {} of the {} groups of {} in Remote-Groups, because {}; make the provider send only the groups that they need",
+                    passed,
+                    all,
+                    user.id(),
+                    session.partial()
+                            ? "the others do not fit in the session cookie"
+                            : "the other names contain a comma or surrounding spaces");
+        }
         return LoginPages.redirect(302, attempt.page())
                 .withHeader(
                         "Set-Cookie",

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.LocalUpstream;
 import io.scrimplb.membership.Announcement;
@@ -268,8 +269,9 @@ final class OfferedApplications {
         all.forEach(one -> served(one).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         hosts.follow(all.stream()
-                .flatMap(
-                        definition -> Stream.ofNullable(definition.application().host()))
+                .flatMap(definition -> Stream.ofNullable(
+                                definition.application().host())
+                        .map(host -> new HostPort(host, definition.application().applicationPort())))
                 .collect(Collectors.toSet()));
         Map<String, Application> placed = new HashMap<>();
         for (ApplicationDefinition one : all) {
@@ -333,8 +335,9 @@ final class OfferedApplications {
         if (endpoint == null || host == null) {
             return application;
         }
-        Optional<InetAddress> address = hosts.address(host);
-        if (hosts.isUnknown(host)) {
+        var target = new HostPort(host, application.applicationPort());
+        Optional<InetAddress> address = hosts.address(target);
+        if (hosts.isUnknown(target)) {
             AgentProblem code =
                     address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : AgentProblem.APPLICATION_HOST_UNKNOWN;
             problem.accept(code.of(host, application.name()));

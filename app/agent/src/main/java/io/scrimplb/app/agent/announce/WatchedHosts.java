@@ -1,18 +1,22 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Periodically resolves the host names in application addresses. Uses no thread while there are no host names.
@@ -24,9 +28,9 @@ final class WatchedHosts implements AutoCloseable {
 
     private final HostLookup resolver;
     private final Worker worker;
-    private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
-    private final Set<String> unknown = ConcurrentHashMap.newKeySet();
-    private Set<String> hosts = Set.of();
+    private final Map<HostPort, InetAddress> addresses = new ConcurrentHashMap<>();
+    private final Set<HostPort> unknown = ConcurrentHashMap.newKeySet();
+    private Set<HostPort> hosts = Set.of();
     private Worker.Scheduled lookups = Worker.Scheduled.NONE;
     private volatile Runnable changed = () -> {};
 
@@ -45,9 +49,10 @@ final class WatchedHosts implements AutoCloseable {
     }
 
     /** Sets the hosts to resolve periodically. Does not block. */
-    synchronized void follow(Set<String> next) {
-        Set<String> names =
-                next.stream().filter(host -> IpLiteral.parse(host).isEmpty()).collect(Collectors.toSet());
+    synchronized void follow(Set<HostPort> next) {
+        Set<HostPort> names = next.stream()
+                .filter(host -> IpLiteral.parse(host.host()).isEmpty())
+                .collect(Collectors.toSet());
         if (!names.equals(hosts)) {
             hosts = names;
             lookups.cancel();
@@ -60,23 +65,20 @@ final class WatchedHosts implements AutoCloseable {
     }
 
     /**
-     * Resolves a host name again. The stored address is kept if it is still among the results, or if the lookup fails.
-     * Otherwise it is replaced with one of the results, preferably an IPv4 address.
+     * Resolves a host name again. Chooses an address at which the application listens, preferably the stored
+     * address or else an IPv4 address. The stored address is also kept if the lookup fails.
      */
-    private void lookUp(String host) {
+    private void lookUp(HostPort host) {
         boolean news;
         try {
-            List<InetAddress> found = List.of(resolver.resolve(host));
-            news = unknown.remove(host);
-            if (address(host).filter(found::contains).isEmpty()) {
-                addresses.put(
-                        host,
-                        found.stream()
-                                .filter(Inet4Address.class::isInstance)
-                                .findFirst()
-                                .orElse(found.get(0)));
-                news = true;
-            }
+            InetAddress stored = addresses.get(host);
+            List<InetAddress> found = Stream.of(resolver.resolve(host.host()))
+                    .sorted(Comparator.comparing((InetAddress address) -> !address.equals(stored))
+                            .thenComparing(address -> !(address instanceof Inet4Address)))
+                    .toList();
+            InetAddress chosen = Prober.choose(found, host.port());
+            addresses.put(host, chosen);
+            news = unknown.remove(host) || !chosen.equals(stored);
         } catch (UnknownHostException e) {
             news = unknown.add(host);
         }
@@ -86,12 +88,12 @@ final class WatchedHosts implements AutoCloseable {
     }
 
     /** Returns a host's IP address, or empty if the host has never been resolved. */
-    Optional<InetAddress> address(String host) {
-        return IpLiteral.parse(host).or(() -> Optional.ofNullable(addresses.get(host)));
+    Optional<InetAddress> address(HostPort host) {
+        return IpLiteral.parse(host.host()).or(() -> Optional.ofNullable(addresses.get(host)));
     }
 
     /** Returns whether the latest DNS lookup of {@code host} failed. */
-    boolean isUnknown(String host) {
+    boolean isUnknown(HostPort host) {
         return unknown.contains(host);
     }
 

@@ -27,7 +27,7 @@ final class TimeoutSchema {
                     TIMEOUT,
                     "Maximum time from the end of a request to the first byte of the response. If it takes"
                             + " longer, the client gets 504.")
-            .defaultsTo("60s");
+            .defaultsTo("10m");
     static final Key<Duration> TUNNEL_IDLE = Key.of(
                     "tunnel-idle",
                     LONG_TIMEOUT,

@@ -34,11 +34,13 @@ import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -168,11 +170,7 @@ public final class PhpServer {
                         (Channel channel) ->
                                 await.accept(bootstrap(call, () -> channel).register()),
                         failed)
-                : disk.submit(
-                        call,
-                        this::resolveHost,
-                        host -> await.accept(bootstrap(call, api::client).connect(host)),
-                        failed);
+                : disk.submit(call, this::resolveHost, hosts -> connectToAny(call, hosts, await), failed);
         call.onClose(ticket::cancel);
     }
 
@@ -201,9 +199,23 @@ public final class PhpServer {
     }
 
     /** Looks up the host of php-fpm, which may block. The JDK caches the result for 30 s. */
-    private InetSocketAddress resolveHost() throws IOException {
+    private List<InetSocketAddress> resolveHost() throws IOException {
         InetSocketAddress host = (InetSocketAddress) address;
-        return new InetSocketAddress(InetAddress.getByName(host.getHostString()), host.getPort());
+        return Stream.of(InetAddress.getAllByName(host.getHostString()))
+                .map(found -> new InetSocketAddress(found, host.getPort()))
+                .toList();
+    }
+
+    /** Tries the addresses in order, and passes on the successful attempt or else the last. */
+    private static void connectToAny(LoopCall call, List<InetSocketAddress> hosts, Consumer<ChannelFuture> result) {
+        ChannelFuture attempt = bootstrap(call, call.socketApi()::client).connect(hosts.get(0));
+        var unused = attempt.addListener(done -> {
+            if (done.isSuccess() || hosts.size() == 1 || call.isClosed()) {
+                result.accept(attempt);
+            } else {
+                connectToAny(call, hosts.subList(1, hosts.size()), result);
+            }
+        });
     }
 
     private void unreachable(Throwable cause) {

@@ -20,6 +20,7 @@ import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -496,6 +497,20 @@ class OidcLoginTest {
 
         assertThat(browser.open("https://groups.test/a").status()).isEqualTo(200);
         assertThat(browser.cookies("groups.test").toString()).hasSizeLessThan(3_000);
+    }
+
+    @Test
+    void groupsThatAnApplicationDoesNotGetAreReported() throws IOException {
+        try (var log = new CapturedLog()) {
+            logIn(
+                    WIKI,
+                    claims -> IntStream.range(0, 201)
+                            .mapToObj("department-%03d"::formatted)
+                            .forEach(claims.putArray("groups")::add));
+
+            await().untilAsserted(() -> assertThat(log.lines("only 100 of the 201 groups of anna@example.com"))
+                    .hasSize(1));
+        }
     }
 
     @Test

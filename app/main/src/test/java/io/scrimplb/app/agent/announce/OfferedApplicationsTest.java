@@ -14,6 +14,7 @@ import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,13 +92,24 @@ final class OfferedApplicationsTest {
                 .containsExactly("api/nas.lan:80", "api/10.0.0.9:80");
 
         assertThat(hostAfter()).isNull();
-        assertThat(hostAfter("fd00::7", "10.0.0.7")).isEqualTo("10.0.0.7");
-        assertThat(hostAfter("10.0.0.8", "10.0.0.7")).isEqualTo("10.0.0.7");
+        assertThat(hostAfter("::1", "127.0.0.7")).isEqualTo("127.0.0.7");
+        assertThat(hostAfter("127.0.0.8", "127.0.0.7")).isEqualTo("127.0.0.7");
         assertThat(announcement.problems()).isEmpty();
-        assertThat(hostAfter()).isEqualTo("10.0.0.7");
+        assertThat(hostAfter()).isEqualTo("127.0.0.7");
         assertThat(announcement.problems()).singleElement().asString().contains("nas.lan of api cannot be resolved");
-        assertThat(hostAfter("10.0.0.8")).isEqualTo("10.0.0.8");
+        assertThat(hostAfter("127.0.0.8")).isEqualTo("127.0.0.8");
         assertThat(hostAfter("169.254.169.254")).isNull();
+    }
+
+    @Test
+    void aHostNameLeadsToTheAddressAtWhichTheApplicationListens() throws IOException {
+        announcement.followHosts(() -> {});
+        try (var application = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            add("api", "\"address\": \"localhost:" + application.getLocalPort() + '"');
+
+            assertThat(hostAfter("127.0.0.7")).isEqualTo("127.0.0.7");
+            assertThat(hostAfter("127.0.0.7", "::1", "127.0.0.1")).isEqualTo("127.0.0.1");
+        }
     }
 
     @Test

@@ -67,8 +67,7 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
 
     /**
      * @param configured the value of {@code advertise-address}
-     * @param admin the address of this backend's admin API. The API needs no token on loopback connections, so this
-     *     address must never be exposed as an application
+     * @param admin the address of this backend's admin API, which must never be exposed as an application
      */
     public ApplicationAddresses(
             Role role, Optional<InetAddress> configured, Supplier<Optional<InetSocketAddress>> admin) {

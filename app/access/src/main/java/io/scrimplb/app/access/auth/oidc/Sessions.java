@@ -15,7 +15,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -196,11 +195,7 @@ public final class Sessions {
             return user.id();
         }
         if (header.endsWith("groups")) {
-            // The header is a comma-separated list. Omit group names with a comma or with leading or trailing spaces,
-            // because splitting and trimming would turn them into groups that the user may not belong to.
-            return user.groups().stream()
-                    .filter(group -> !group.contains(",") && group.equals(group.strip()))
-                    .collect(Collectors.joining(","));
+            return String.join(",", user.listableGroups());
         }
         return header.endsWith("email") ? user.email() : header.endsWith("name") ? user.name() : "";
     }

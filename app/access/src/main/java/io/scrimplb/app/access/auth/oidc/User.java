@@ -8,6 +8,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The identity of a logged-in user, as reported by the provider.
@@ -29,6 +31,7 @@ public record User(String subject, String email, String name, List<String> group
 
     private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
     private static final int MAX_NAME_CHARS = 100;
+    private static final Logger log = LoggerFactory.getLogger(User.class);
 
     public User {
         groups = List.copyOf(groups);
@@ -59,6 +62,9 @@ public record User(String subject, String email, String name, List<String> group
         String name = CONTROL.matcher(
                         (token.has("name") ? token : info).path("name").asText(""))
                 .replaceAll(" ");
+        if (name.length() > MAX_NAME_CHARS) {
+            log.warn("the name of the user {} is shortened to {} characters", subject, MAX_NAME_CHARS);
+        }
         return new User(
                 subject,
                 verifiedAddress(token.has("email_verified") && token.has("email") ? token : info),
@@ -92,6 +98,16 @@ public record User(String subject, String email, String name, List<String> group
      */
     public boolean fits(AuthSpec rule) {
         return fitsAddress(rule) && (rule.groups().isEmpty() || !Collections.disjoint(groups, rule.groups()));
+    }
+
+    /**
+     * Returns the groups that can be sent in a comma-separated header. Splitting and trimming would turn a name with a
+     * comma or with surrounding spaces into groups that the user may not belong to.
+     */
+    public List<String> listableGroups() {
+        return groups.stream()
+                .filter(group -> !group.contains(",") && group.equals(group.strip()))
+                .toList();
     }
 
     boolean fitsAddress(AuthSpec rule) {
