@@ -63,7 +63,7 @@
       leaked one was last used, set targetRecords to 4; that takes a fifth more time. To see where a buffer was released that is
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
-    <scrimp.test.jvm>--add-opens=java.base/sun.nio.fs=ALL-UNNAMED -Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
+    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
     <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/full selects the others. -->
     <groups>none()</groups>
     <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->

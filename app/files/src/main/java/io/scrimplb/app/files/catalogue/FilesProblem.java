@@ -37,13 +37,13 @@ public enum FilesProblem implements ProblemCode {
             "An .htaccess file of {name} cannot be read",
             "Requests for {directory} get 403, because its .htaccess cannot be read ({error}).",
             "If the directory is meant to be public, make the file readable or remove it.")),
-    HTACCESS_RULES_IGNORED(warning(
+    HTACCESS_RULES_UNSUPPORTED(warning(
             Subject.APPLICATION,
-            "Access rules of {name} are ignored",
-            "{directory}/.htaccess has access rules that Scrimp does not support ({lines}). They are"
-                    + " ignored, so they do not protect any files.",
-            "Recreate these rules with files.internal, files.no-scripts-in, or filters such as 'auth'"
-                    + " and 'allow'.")),
+            "An .htaccess file closes a part of {name}",
+            "{directory}/.htaccess has access rules that Scrimp cannot evaluate ({lines}), so everything"
+                    + " that they cover gets 403.",
+            "Replace these rules with filters such as 'auth', 'allow' and 'deny', and remove them from"
+                    + " the file.")),
     HTACCESS_SEARCH_INCOMPLETE(unknown(
             Subject.APPLICATION,
             "{directory} is too large to be searched completely for .htaccess files.",

@@ -5,6 +5,7 @@ import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.DocumentRoot.Place;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -31,9 +32,12 @@ final class AccessRules {
 
     private final SiteRules rules;
     private final DocumentRoot root;
+    private final String method;
+    private final Map<Path, Problem> unsupported = new HashMap<>();
     private final Map<Path, Htaccess> remembered = new HashMap<>();
 
-    AccessRules(SiteRules rules, DocumentRoot root) {
+    AccessRules(SiteRules rules, DocumentRoot root, String method) {
+        this.method = method;
         this.rules = rules;
         this.root = root;
     }
@@ -90,11 +94,18 @@ final class AccessRules {
     }
 
     /** Returns whether an {@code .htaccess} file denies access. The file that was asked for need not exist. */
-    boolean isDenied(List<Place> places) {
-        String finalName = places.get(places.size() - 1).name();
+    boolean isDenied(String path, List<Place> places) {
+        Place last = places.get(places.size() - 1);
+        List<String> paths = List.of(path, requestPath(last.directory()) + last.name());
         for (Place place : places) {
             if (root.contains(place.file())
-                    && htaccess(place.directory()).denies(place.isDirectoryLink() ? finalName : place.name())) {
+                    && htaccess(place.directory())
+                            .denies(place.isDirectoryLink() ? last.name() : place.name(), paths)) {
+                unsupported.forEach((directory, problem) -> {
+                    if (place.directory().startsWith(directory)) {
+                        root.report(problem);
+                    }
+                });
                 return true;
             }
         }
@@ -112,7 +123,9 @@ final class AccessRules {
         Htaccess access = next.map(remembered::get).orElse(Htaccess.NONE);
         for (Path each : unread) {
             try {
-                access = access.with(HtaccessParser.read(each).access());
+                HtaccessParser.Result file = HtaccessParser.read(each, method);
+                file.problem(each).ifPresent(problem -> unsupported.put(each, problem));
+                access = access.with(file.access(), requestPath(each));
             } catch (IOException e) {
                 root.report(FilesProblem.HTACCESS_UNREADABLE.of(PathText.printable(each), IoErrorText.text(e)));
                 access = Htaccess.BROKEN;
@@ -122,5 +135,9 @@ final class AccessRules {
             }
         }
         return access;
+    }
+
+    private String requestPath(Path directory) {
+        return RequestPath.bare(root.relativize(directory)) + "/";
     }
 }

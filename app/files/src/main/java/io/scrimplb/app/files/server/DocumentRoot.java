@@ -316,7 +316,7 @@ final class DocumentRoot {
     }
 
     /** Returns whether the path from the root to the entry passes through a symlink. */
-    boolean isLinked(Entry entry) {
+    private boolean isLinked(Entry entry) {
         return !entry.real().equals(resolve(root, entry.path()));
     }
 

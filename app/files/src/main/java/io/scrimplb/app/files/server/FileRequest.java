@@ -57,7 +57,7 @@ final class FileRequest {
             return;
         }
         mayBeMultipart = request.header("Range").orElse("").contains(",") && reserve(ResponseLimits.Kind.MULTIPART);
-        submit(lookup, (root, resolver) -> resolve(path.get(), root, resolver, lookup));
+        submit((root, resolver) -> resolve(path.get(), root, resolver, lookup));
     }
 
     /**
@@ -81,15 +81,12 @@ final class FileRequest {
         return site.limits().reserve(kind, call);
     }
 
-    private void submit(FileCache.@Nullable Lookup lookup, DiskWork work) {
-        DiskQueue.Ticket ticket = site.disk().submit(call, () -> runOnDisk(lookup, work), Runnable::run, this::fail);
+    private void submit(DiskWork work) {
+        DiskQueue.Ticket ticket = site.disk().submit(call, () -> runOnDisk(work), Runnable::run, this::fail);
         call.onClose(ticket::cancel);
     }
 
-    private Runnable runOnDisk(FileCache.@Nullable Lookup lookup, DiskWork work) throws IOException {
-        if (lookup != null) {
-            lookup.watch();
-        }
+    private Runnable runOnDisk(DiskWork work) throws IOException {
         DocumentRoot root;
         try {
             root = new DocumentRoot(site.settings(), site.refusals());
@@ -98,7 +95,7 @@ final class FileRequest {
             // the pages are gone. FileServer.checkPaths() reports the problem to the operator.
             return sending(Response.of(503));
         }
-        Runnable next = work.run(root, new Resolver(site.settings(), root));
+        Runnable next = work.run(root, new Resolver(site.settings(), root, request.method()));
         site.diskProblem().clear();
         return next;
     }
@@ -133,17 +130,12 @@ final class FileRequest {
             return () -> list(listing.directory(), root, resolver);
         }
         Resolver.StaticFile found = (Resolver.StaticFile) answer;
-        FileResponses responses = new FileResponses(root, site, request, mayBeMultipart);
+        FileResponses responses = new FileResponses(root, request, mayBeMultipart);
         Response response = responses.negotiate(found, resolver);
-        // The cache only notices changes to the file that was served. Do not cache a fallback page, because the
-        // requested file may be created later. Do not cache symlinks either, because their target may be switched.
+        // A fallback page is not cached, because it depends on the Accept header and answers any number of paths.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
-        if (!responses.isProvisional()
-                && response.rest() == null
-                && request.method().equals("GET")
-                && found.file().path().equals(ownPath)
-                && responses.sources().stream().noneMatch(root::isLinked)) {
-            lookup.keep(response, responses.sources());
+        if (request.method().equals("GET") && found.file().path().equals(ownPath)) {
+            lookup.keep(response);
         }
         return sending(response);
     }
@@ -201,10 +193,10 @@ final class FileRequest {
             Response.of(404, cookies).begin(call);
             return;
         }
-        submit(null, (root, resolver) -> {
+        submit((root, resolver) -> {
             Resolver.Answer answer = resolver.internal(path.get());
             if (answer instanceof Resolver.StaticFile found) {
-                return sending(new FileResponses(root, site, request, mayBeMultipart).withHeaders(found.file(), kept));
+                return sending(new FileResponses(root, request, mayBeMultipart).withHeaders(found.file(), kept));
             }
             int status = ((Resolver.Refusal) answer).status().code();
             logRefusal(

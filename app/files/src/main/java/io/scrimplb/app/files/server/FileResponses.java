@@ -37,17 +37,13 @@ final class FileResponses {
     private static final String CONTENT_TYPE = "Content-Type";
 
     private final DocumentRoot root;
-    private final Site site;
     private final RequestInfo request;
     private final boolean mayBeMultipart;
-    private final List<Entry> sources = new ArrayList<>();
     private final List<HttpHeader> headers = new ArrayList<>();
-    private boolean provisional;
 
     /** @param mayBeMultipart false to answer a request for several ranges with the whole file */
-    FileResponses(DocumentRoot root, Site site, RequestInfo request, boolean mayBeMultipart) {
+    FileResponses(DocumentRoot root, RequestInfo request, boolean mayBeMultipart) {
         this.root = root;
-        this.site = site;
         this.request = request;
         this.mayBeMultipart = mayBeMultipart;
     }
@@ -58,11 +54,9 @@ final class FileResponses {
         Entry chosen = original;
         Optional<String> encoding = Optional.empty();
         double best = 0;
-        sources.add(original);
         AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
         for (Encoding each : ENCODINGS) {
             Optional<Entry> copy = root.findFile(original.path() + each.suffix());
-            copy.ifPresent(sources::add);
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
                     && modified(copy.get()).plus(STALE).isAfter(modified(original))) {
@@ -91,19 +85,6 @@ final class FileResponses {
         return open(file, type, Optional.empty());
     }
 
-    /** Returns the files that determined the response: the original, followed by its compressed copies. */
-    List<Entry> sources() {
-        return sources;
-    }
-
-    /**
-     * Returns whether the response has a temporary ETag. Such a response must not be cached, because the ETag can
-     * change while the file stays the same.
-     */
-    boolean isProvisional() {
-        return provisional;
-    }
-
     private static Instant modified(Entry file) {
         return file.attributes().lastModifiedTime().toInstant();
     }
@@ -123,12 +104,11 @@ final class FileResponses {
         Response response = null;
         try {
             long size = file.size();
-            Validators version = site.versions().of(entry, file, size, encoding, site.checksums(), request.client());
-            provisional = version.isProvisional();
+            Validators version = Validators.of(modified(entry), size, encoding);
             if (version.failsPrecondition(request)) {
                 return Response.of(412);
             }
-            version.addTo(headers, request);
+            version.addTo(headers);
             if (version.isUnchanged(request)) {
                 return Response.withoutBody(Response.head(304, headers, -1));
             }

@@ -91,6 +91,5 @@ final class FileServer implements DirectoryServer {
     @Override
     public void close() {
         cache.removeAll(site);
-        site.checksums().close();
     }
 }

@@ -24,7 +24,6 @@ import org.slf4j.LoggerFactory;
 public final class FileServers implements DirectoryServers {
     private static final Logger log = LoggerFactory.getLogger(FileServers.class);
 
-    private final FileVersions versions = new FileVersions(InstantSource.system());
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
     private final ResponseLimits limits = new ResponseLimits();
@@ -50,8 +49,6 @@ public final class FileServers implements DirectoryServers {
                 new ApplicationProblem(application, held),
                 php,
                 limits,
-                versions,
-                new BackgroundChecksums(disk::executeInTurn),
                 refusals);
         return new FileServer(site, cache, new ApplicationProblem(application, held));
     }

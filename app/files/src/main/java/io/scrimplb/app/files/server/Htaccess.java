@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unconditional access rules of one or more {@code .htaccess} files. They are combined as in Apache 2.4: a later
+ * The access rules of one or more {@code .htaccess} files. They are combined as in Apache 2.4: a later
  * rule replaces an earlier one, and rules for file names take precedence over rules for whole directories.
  *
  * @param broken whether an {@code .htaccess} file could not be read. If so, all access is denied
@@ -27,25 +27,53 @@ record Htaccess(List<Rule> rules, boolean broken) {
     /** Apache's independent access checks. A request must pass all of them. */
     enum Check {
         REQUIRE,
-        ALLOW_DENY
+        ALLOW_DENY,
+        /** A refusal by a directive such as {@code RewriteRule}, which no later rule lifts. */
+        PATH
     }
 
-    /** @param names the file names that the rule applies to, or null for the whole directory */
-    record Rule(@Nullable NamePattern names, Check check, boolean denies) {}
+    /**
+     * @param names the file names that the rule applies to, or null for the whole directory
+     * @param paths the paths that the rule applies to, or null for all
+     */
+    record Rule(@Nullable NamePattern names, @Nullable Paths paths, Check check, boolean denies) {}
+
+    /**
+     * A set of request paths.
+     *
+     * @param prefix the beginning of a path, which is removed before the pattern is applied
+     * @param relative whether the prefix is the directory of the {@code .htaccess} file
+     */
+    record Paths(NamePattern pattern, boolean negated, boolean relative, String prefix) {
+        boolean contains(NamePattern.Name path) {
+            return path.toString().startsWith(prefix) && pattern.matches(path, prefix.length()) != negated;
+        }
+    }
 
     /**
      * Returns the effective rules of a subdirectory.
      *
      * @param inner the rules in the subdirectory's own {@code .htaccess} file
+     * @param directory the request path of the subdirectory, with a trailing slash
      */
-    Htaccess with(Htaccess inner) {
+    Htaccess with(Htaccess inner, String directory) {
         List<Rule> all = new ArrayList<>(rules);
-        if (inner.denies("")) {
+        if (inner.denies("", List.of())) {
             // The subdirectory denies all access, so drop inherited exceptions such as "allow *.css". This is
             // deliberately stricter than Apache.
             all.removeIf(rule -> rule.names() != null && !rule.denies());
         }
-        all.addAll(inner.rules);
+        for (Rule rule : inner.rules) {
+            Paths paths = rule.paths();
+            all.add(
+                    paths == null || !paths.relative()
+                            ? rule
+                            : new Rule(
+                                    rule.names(),
+                                    new Paths(paths.pattern(), paths.negated(), true, directory),
+                                    rule.check(),
+                                    rule.denies()));
+        }
         return broken || inner.broken || exceedLimits(all) ? BROKEN : new Htaccess(all, false);
     }
 
@@ -63,15 +91,24 @@ record Htaccess(List<Rule> rules, boolean broken) {
         for (Rule rule : rules) {
             NamePattern names = rule.names();
             size += names == null ? 0 : names.size();
+            Paths paths = rule.paths();
+            size += paths == null ? 0 : paths.pattern().size();
         }
         return size;
     }
 
-    /** Returns whether access to a file is denied. The empty name stands for the directory itself. */
-    boolean denies(String name) {
+    /**
+     * Returns whether access to a file is denied. The empty name stands for the directory itself.
+     *
+     * @param paths the request paths that lead to the file
+     */
+    boolean denies(String name, List<String> paths) {
         try {
             NamePattern.Name limited = new NamePattern.Name(name);
-            return broken || denies(Check.REQUIRE, limited) || denies(Check.ALLOW_DENY, limited);
+            return broken
+                    || denies(Check.REQUIRE, limited)
+                    || denies(Check.ALLOW_DENY, limited)
+                    || paths.stream().anyMatch(path -> deniesPath(limited, new NamePattern.Name(path)));
         } catch (IllegalStateException | StackOverflowError tooComplex) {
             return true;
         }
@@ -88,5 +125,18 @@ record Htaccess(List<Rule> rules, boolean broken) {
             }
         }
         return denied;
+    }
+
+    private boolean deniesPath(NamePattern.Name name, NamePattern.Name path) {
+        for (Rule rule : rules) {
+            NamePattern names = rule.names();
+            Paths paths = rule.paths();
+            if (rule.check() == Check.PATH
+                    && (names == null || names.matches(name))
+                    && (paths == null || paths.contains(path))) {
+                return true;
+            }
+        }
+        return false;
     }
 }

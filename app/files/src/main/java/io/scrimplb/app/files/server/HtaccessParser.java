@@ -1,7 +1,11 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.Htaccess.Check;
+import io.scrimplb.app.files.server.Htaccess.Paths;
 import io.scrimplb.app.files.server.Htaccess.Rule;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,19 +15,20 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the access rules in an {@code .htaccess} file. Only rules that allow or deny everyone are supported. A rule
- * that depends on the client or the request neither grants nor denies access, and is reported as ignored.
+ * Parses the access rules in an {@code .htaccess} file. A rule that cannot be evaluated, such as a password or a list
+ * of addresses, grants nothing and closes everything that it covers.
  */
 final class HtaccessParser {
 
@@ -41,19 +46,28 @@ final class HtaccessParser {
 
     static final int MAX_NESTING = 16;
     private static final int MAX_WORDS = 64;
-    private static final int MAX_IGNORED_LINES = 10;
+    private static final int MAX_REPORTED_LINES = 10;
 
     private static final String BYTE_ORDER_MARK = RequestPath.bytesOf("\uFEFF");
     private static final Pattern WORD = Pattern.compile("\"([^\"]*+)\"|'([^']*+)'|(\\S++)");
-    private static final Pattern REFUSING_FLAG = Pattern.compile("[\\[,](f|forbidden|r=40[134])[,\\]]");
+    private static final Pattern SCRIPTS_OFF = Pattern.compile(
+            "php_(flag|value) engine (off|0)|removehandler .*\\bphp\\b.*|sethandler (none|default-handler)");
+    private static final Pattern STOPPING_FLAG = Pattern.compile("[\\[,](l|last|end|s=\\d+)[,\\]]");
+    private static final Pattern REFUSING_FLAG = Pattern.compile("[\\[,](f|forbidden|g|gone|(r|redirect)=4..)[,\\]]");
 
-    /** Recognizes the usual ways to write a regular expression that matches every path. */
-    private static final Pattern EVERY_PATH = Pattern.compile("\\^?(/\\?)?(\\.|\\(?\\.[*+]\\)?\\$?)?");
+    /** @param unsupportedLines the line numbers of the first few unsupported access rules */
+    record Result(Htaccess access, List<Integer> unsupportedLines) {
+        Optional<Problem> problem(Path directory) {
+            if (unsupportedLines.isEmpty()) {
+                return Optional.empty();
+            }
+            String numbers = unsupportedLines.stream().map(String::valueOf).collect(Collectors.joining(", "));
+            return Optional.of(FilesProblem.HTACCESS_RULES_UNSUPPORTED.of(
+                    PathText.printable(directory), (unsupportedLines.size() == 1 ? "line " : "lines ") + numbers));
+        }
+    }
 
-    /** @param ignoredLines the line numbers of the first few unsupported access rules */
-    record Result(Htaccess access, List<Integer> ignoredLines) {}
-
-    /** Recently parsed files. The key is the file's text, so an entry is never outdated. Thread-safe. */
+    /** Recently parsed files. The key has the file's text, so an entry is never outdated. Thread-safe. */
     private static final class Cache {
         final Map<String, Result> results = new ConcurrentHashMap<>();
         private int bytes;
@@ -70,44 +84,47 @@ final class HtaccessParser {
         }
     }
 
-    /** The clients that an access rule allows. The constants are ordered from most to least restrictive. */
-    private enum Audience {
-        NOBODY,
-        SOME,
-        EVERYBODY
-    }
-
     /** The directives that apply to a whole directory, or to the names that one {@code <Files>} section matches. */
     private static final class Section {
-        Audience allowed = Audience.NOBODY;
-        Audience denied = Audience.NOBODY;
+        final @Nullable NamePattern names;
+        boolean allowsAll;
+        boolean deniesSome;
         boolean deniesByDefault;
         boolean satisfyAny;
 
-        void denyAll() {
-            deniesByDefault = true;
-            denied = Audience.EVERYBODY;
+        /** Whether there is a denial with an unknown condition, which overrides the other directives. */
+        boolean closed;
+
+        Section(@Nullable NamePattern names) {
+            this.names = names;
         }
 
-        /** Evaluates {@code Order}, {@code Allow} and {@code Deny}. */
-        Audience audience() {
+        /** Returns whether {@code Order}, {@code Allow} and {@code Deny} admit everybody, or empty if they say nothing. */
+        Optional<Boolean> admits() {
             if (deniesByDefault) {
-                return denied == Audience.EVERYBODY ? Audience.NOBODY : allowed;
+                return Optional.of(allowsAll && !deniesSome);
             }
-            return denied == Audience.EVERYBODY || allowed == Audience.EVERYBODY ? allowed : Audience.SOME;
+            return allowsAll || deniesSome ? Optional.of(allowsAll) : Optional.empty();
         }
     }
 
     private final Iterator<String> lines;
+    private final String method;
     private final boolean includeLegacy;
     private final List<Rule> rules = new ArrayList<>();
-    private final List<Integer> ignoredLines = new ArrayList<>();
+    private final List<Integer> unsupportedLines = new ArrayList<>();
     private int lineNumber;
     private int nesting;
     private boolean skippedLegacy;
-    private boolean sawRewrite;
 
-    private HtaccessParser(String text, boolean includeLegacy) {
+    /** Whether a {@code RewriteCond} is waiting for its rule. */
+    private boolean hasRewriteCondition;
+
+    /** Whether an earlier {@code RewriteRule} may exempt requests from later ones. */
+    private boolean hasRewriteException;
+
+    private HtaccessParser(String text, String method, boolean includeLegacy) {
+        this.method = method;
         this.lines = text.lines().iterator();
         this.includeLegacy = includeLegacy;
     }
@@ -119,7 +136,7 @@ final class HtaccessParser {
      *
      * @throws IOException if the file is unreadable or exceeds a limit
      */
-    static Result read(Path directory) throws IOException {
+    static Result read(Path directory, String requestMethod) throws IOException {
         Path file = directory.resolve(FILE_NAME);
         if (Files.notExists(file, LinkOption.NOFOLLOW_LINKS)) {
             return new Result(Htaccess.NONE, List.of());
@@ -132,58 +149,64 @@ final class HtaccessParser {
         try (InputStream in = Files.newInputStream(file)) {
             text = new String(in.readNBytes((int) attributes.size()), StandardCharsets.ISO_8859_1);
         }
-        Result result = PARSED.results.get(text);
+        // All methods that the file does not name share one entry.
+        String named = requestMethod.equalsIgnoreCase("HEAD") ? "GET" : requestMethod.toUpperCase(Locale.ROOT);
+        String method = text.contains(named) ? named : "";
+        String key = method + "\n" + text;
+        Result result = PARSED.results.get(key);
         if (result == null) {
-            result = parse(text.replace(BYTE_ORDER_MARK, ""));
-            PARSED.add(text, result);
+            result = parse(text.replace(BYTE_ORDER_MARK, ""), method);
+            PARSED.add(key, result);
         }
         return result;
     }
 
-    private static Result parse(String text) throws IOException {
-        HtaccessParser parser = new HtaccessParser(text, false);
-        parser.readSection(null);
-        if (parser.skippedLegacy && parser.rules.isEmpty() && parser.ignoredLines.isEmpty()) {
+    private static Result parse(String text, String method) throws IOException {
+        HtaccessParser parser = new HtaccessParser(text, method, false);
+        parser.readSection(null, false);
+        if (parser.skippedLegacy && parser.rules.isEmpty() && parser.unsupportedLines.isEmpty()) {
             // The first pass skipped the sections meant for Apache 2.2, and found no other rules. Parse again with
             // those sections included, because they show what the author intended.
-            parser = new HtaccessParser(text, true);
-            parser.readSection(null);
+            parser = new HtaccessParser(text, method, true);
+            parser.readSection(null, false);
         }
-        return new Result(new Htaccess(List.copyOf(parser.rules), false), List.copyOf(parser.ignoredLines));
+        return new Result(new Htaccess(List.copyOf(parser.rules), false), List.copyOf(parser.unsupportedLines));
     }
 
-    private void readSection(@Nullable NamePattern names) throws IOException {
-        Section section = new Section();
-        Audience required = combine(readBlock(section, false), false);
-        Audience allowed = section.audience();
-        if (section.satisfyAny) {
-            allowed = required == null ? allowed : wider(required, allowed);
-            required = allowed;
+    private void readSection(@Nullable NamePattern names, boolean conditional) throws IOException {
+        Section section = new Section(names);
+        Optional<Boolean> required = readBlock(section, conditional).stream().reduce(Boolean::logicalOr);
+        Optional<Boolean> admitted = section.admits();
+        if (section.satisfyAny && (required.orElse(false) || admitted.orElse(false))) {
+            required = Optional.of(true);
+            admitted = required;
         }
-        addRule(names, Check.REQUIRE, required);
-        addRule(names, Check.ALLOW_DENY, allowed);
+        if (required.isPresent() || section.closed) {
+            addRule(new Rule(names, null, Check.REQUIRE, section.closed || !required.orElseThrow()));
+        }
+        if (admitted.isPresent()) {
+            addRule(new Rule(names, null, Check.ALLOW_DENY, !admitted.get()));
+        }
     }
 
-    private void addRule(@Nullable NamePattern names, Check check, @Nullable Audience audience) throws IOException {
-        if (audience != null && audience != Audience.SOME) {
-            rules.add(new Rule(names, check, audience == Audience.NOBODY));
-        }
+    private void addRule(Rule rule) throws IOException {
+        rules.add(rule);
         if (Htaccess.exceedLimits(rules)) {
             throw new IOException("more than " + Htaccess.MAX_RULES + " access rules, or too many long patterns");
         }
     }
 
     /**
-     * Reads up to the closing tag of the current block, and returns which clients each of its {@code Require}
-     * directives allows.
+     * Reads up to the closing tag of the current block, and returns whether each of its {@code Require}
+     * directives admits everybody.
      *
-     * @param conditional whether the block applies only to some requests
+     * @param conditional whether the block applies under a condition that we cannot evaluate
      */
-    private List<Audience> readBlock(Section section, boolean conditional) throws IOException {
+    private List<Boolean> readBlock(Section section, boolean conditional) throws IOException {
         if (++nesting > MAX_NESTING) {
             throw new IOException("sections are nested more than " + MAX_NESTING + " deep");
         }
-        List<Audience> required = new ArrayList<>();
+        List<Boolean> required = new ArrayList<>();
         while (lines.hasNext()) {
             String line = nextLine();
             if (line.startsWith("</")) {
@@ -194,14 +217,14 @@ final class HtaccessParser {
                 int end = line.lastIndexOf('>');
                 required.addAll(readContainer(words(end < 0 ? line : line.substring(0, end)), section, conditional));
             } else if (!line.isEmpty() && !line.startsWith("#")) {
-                readDirective(words(line.toLowerCase(Locale.ROOT)), section, conditional, required);
+                readDirective(words(line), section, conditional, required);
             }
         }
         nesting--;
         return required;
     }
 
-    private List<Audience> readContainer(List<String> words, Section section, boolean conditional) throws IOException {
+    private List<Boolean> readContainer(List<String> words, Section section, boolean conditional) throws IOException {
         String tag = words.get(0).toLowerCase(Locale.ROOT);
         String argument = String.join("", words.subList(1, words.size()));
         switch (tag) {
@@ -212,114 +235,128 @@ final class HtaccessParser {
                     return readBlock(section, conditional);
                 }
                 skippedLegacy |= legacy;
-                int ignoredBefore = ignoredLines.size();
-                readBlock(new Section(), true);
-                ignoredLines.subList(ignoredBefore, ignoredLines.size()).clear();
+                skipBlock();
             }
             case "<requireall", "<requireany" -> {
-                Audience audience = combine(readBlock(section, conditional), tag.equals("<requireall"));
-                return audience == null ? List.of() : List.of(audience);
+                return readBlock(section, conditional).stream()
+                        .reduce(tag.equals("<requireall") ? Boolean::logicalAnd : Boolean::logicalOr)
+                        .stream()
+                        .toList();
             }
             case "<files", "<filesmatch" -> {
                 String text = words.get(words.size() - 1);
                 NamePattern names = tag.equals("<filesmatch") || words.size() > 2
                         ? NamePattern.ofRegex(text)
                         : NamePattern.ofWildcard(text);
-                if (conditional || names == null) {
-                    readBlock(new Section(), true);
+                if (names == null) {
+                    readBlock(section, true);
                 } else {
-                    readSection(names);
+                    readSection(names, conditional);
                 }
             }
-            case "<limit" -> {
-                // Per-method rules are not supported. A block that lists GET controls who can read the files, so apply
-                // it to all methods. Any other block is ignored.
-                boolean coversGet = words.contains("GET");
-                ignoreIf(coversGet);
-                return readBlock(section, conditional || !coversGet);
+            case "<limit", "<limitexcept" -> {
+                boolean listsCovered = tag.equals("<limit");
+                if (words.contains(method) == listsCovered) {
+                    return readBlock(section, conditional);
+                }
+                if (listsCovered && words.contains("GET")) {
+                    // What may not be read must not be reachable with another method either.
+                    return readBlock(section, true);
+                }
+                skipBlock();
             }
             default -> readBlock(section, true);
         }
         return List.of();
     }
 
-    private void readDirective(List<String> words, Section section, boolean conditional, List<Audience> required) {
-        String arguments = String.join(" ", words.subList(1, words.size()));
-        Audience named = !conditional && words.contains("all") ? Audience.EVERYBODY : Audience.SOME;
-        switch (words.get(0)) {
-            case "require" -> {
-                boolean granted = arguments.equals("all granted");
-                boolean denied = arguments.equals("all denied");
-                ignoreIf(!granted && (conditional || !denied));
+    private void skipBlock() throws IOException {
+        int ruleCount = rules.size();
+        int lineCount = unsupportedLines.size();
+        readBlock(new Section(null), true);
+        rules.subList(ruleCount, rules.size()).clear();
+        unsupportedLines.subList(lineCount, unsupportedLines.size()).clear();
+    }
+
+    private void readDirective(List<String> words, Section section, boolean conditional, List<Boolean> required)
+            throws IOException {
+        String name = words.get(0).toLowerCase(Locale.ROOT);
+        String arguments = String.join(" ", words.subList(1, words.size())).toLowerCase(Locale.ROOT);
+        switch (name) {
+            case "require", "allow", "deny", "order", "satisfy" -> {
                 if (!conditional) {
-                    required.add(denied ? Audience.NOBODY : granted ? Audience.EVERYBODY : Audience.SOME);
+                    readAuthorization(name, arguments, section, required);
+                } else if ((name + " " + arguments).matches("require (?!all granted$).*|deny .*|order (?!deny).*")) {
+                    close(section);
                 }
+            }
+            case "sslrequire", "sslrequiressl" -> close(section);
+            case "rewritecond" -> hasRewriteCondition = true;
+            case "rewriterule" -> readRewrite(words, section, conditional);
+            case "redirect", "redirectmatch" -> {
+                if (arguments.matches("(4..|gone)( .*)?")) {
+                    String path = words.size() > 2 ? words.get(2) : "/";
+                    String prefix = "^" + RequestPath.bare(path).replaceAll("\\W", "\\\\$0") + "(/|$)";
+                    refuse(section, name.equals("redirect") ? prefix : path, false, conditional);
+                }
+            }
+            default -> {
+                if (SCRIPTS_OFF.matcher(name + " " + arguments).matches()) {
+                    refuse(section, "\\.php$", false, conditional);
+                }
+            }
+        }
+    }
+
+    private void readAuthorization(String name, String arguments, Section section, List<Boolean> required) {
+        switch (name) {
+            case "require" -> {
+                required.add(arguments.equals("all granted"));
+                reportIf(!arguments.startsWith("all "));
             }
             case "allow" -> {
-                if (!conditional) {
-                    section.allowed = wider(section.allowed, named);
-                }
-                ignoreIf(!words.contains("all"));
+                section.allowsAll |= arguments.equals("from all");
+                reportIf(!arguments.equals("from all"));
             }
             case "deny" -> {
-                section.denied = wider(section.denied, named);
-                ignoreIf(named == Audience.SOME);
+                section.deniesSome = true;
+                reportIf(!arguments.equals("from all"));
             }
-            case "order" ->
-                section.deniesByDefault = conditional ? section.deniesByDefault : !arguments.startsWith("deny");
-            case "satisfy" -> section.satisfyAny = !conditional && arguments.equals("any");
-            case "rewritecond" -> sawRewrite = true;
-            case "rewriterule" -> {
-                boolean refuses =
-                        words.size() > 3 && REFUSING_FLAG.matcher(words.get(3)).find();
-                if (refuses
-                        && !conditional
-                        && !sawRewrite
-                        && EVERY_PATH.matcher(words.get(1)).matches()) {
-                    section.denyAll();
-                } else {
-                    ignoreIf(refuses);
-                }
-                sawRewrite = true;
-            }
-            case "redirect", "redirectmatch" -> {
-                if (!conditional && arguments.matches("40[134] (\\^?/)?" + EVERY_PATH.pattern())) {
-                    section.denyAll();
-                } else {
-                    // Warn that this rule is ignored, unless it blocks hidden names such as .git, which are never
-                    // served anyway.
-                    ignoreIf(arguments.matches("40[134] (?!/\\\\\\.).*"));
-                }
-            }
-            case "php_flag", "php_value" -> ignoreIf(arguments.matches("engine (off|0)"));
-            case "removehandler" -> ignoreIf(arguments.contains("php"));
-            case "sethandler" -> ignoreIf(arguments.matches("none|default-handler"));
-            case "sslrequire", "sslrequiressl" -> ignoreIf(true);
-            default -> {}
+            case "order" -> section.deniesByDefault = !arguments.startsWith("deny");
+            default -> section.satisfyAny = arguments.equals("any");
         }
     }
 
-    private void ignoreIf(boolean ignored) {
-        if (ignored && ignoredLines.size() < MAX_IGNORED_LINES) {
-            ignoredLines.add(lineNumber);
+    private void readRewrite(List<String> words, Section section, boolean conditional) throws IOException {
+        String flags = words.size() > 3 ? words.get(3).toLowerCase(Locale.ROOT) : "";
+        if (REFUSING_FLAG.matcher(flags).find()) {
+            boolean ignoresCase = flags.contains("nc") || flags.contains("nocase");
+            String pattern = ignoresCase ? words.get(1).replaceFirst("^!?", "$0(?i)") : words.get(1);
+            refuse(section, pattern, true, conditional || hasRewriteCondition || hasRewriteException);
+        } else {
+            hasRewriteException |= STOPPING_FLAG.matcher(flags).find();
         }
+        hasRewriteCondition = false;
     }
 
-    private static Audience wider(Audience first, Audience second) {
-        return first.compareTo(second) > 0 ? first : second;
+    /** Closes the paths that a regular expression matches, or the whole section if the expression is not supported. */
+    private void refuse(Section section, String regex, boolean relative, boolean conditional) throws IOException {
+        boolean negated = relative && regex.startsWith("!");
+        NamePattern pattern = NamePattern.ofRegex(regex.substring(negated ? 1 : 0));
+        addRule(new Rule(
+                section.names, pattern == null ? null : new Paths(pattern, negated, relative, ""), Check.PATH, true));
+        reportIf(conditional || pattern == null);
     }
 
-    /**
-     * Combines several {@code Require} directives and returns which clients they allow. Returns null if the list is
-     * empty.
-     *
-     * @param all true if a client must satisfy every directive, false if one is enough
-     */
-    private static @Nullable Audience combine(List<Audience> required, boolean all) {
-        if (required.isEmpty()) {
-            return null;
+    private void close(Section section) {
+        section.closed = true;
+        reportIf(true);
+    }
+
+    private void reportIf(boolean unsupported) {
+        if (unsupported && unsupportedLines.size() < MAX_REPORTED_LINES) {
+            unsupportedLines.add(lineNumber);
         }
-        return all ? Collections.min(required) : Collections.max(required);
     }
 
     /** Returns the next line, joined with its continuation lines. */

@@ -6,7 +6,7 @@ import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pattern for file names from an {@code .htaccess} file. Anyone who can write to a site can supply one, so matching is
+ * A pattern for file names or paths from an {@code .htaccess} file. Anyone who can write to a site can supply one, so matching is
  * aborted after a fixed number of steps. Immutable.
  */
 final class NamePattern {
@@ -78,9 +78,17 @@ final class NamePattern {
 
     /** @throws IllegalStateException if matching this name has exceeded the step limit */
     boolean matches(Name name) {
+        return matches(name, 0);
+    }
+
+    /** Matches the part of a path that begins at the index {@code start}. */
+    boolean matches(Name name, int start) {
         // To stop runaway patterns, we limit how often the regex engine may access the file name. Transparent bounds
         // make even an empty lookahead, "(?=)", count as an access.
-        return pattern.matcher(name).useTransparentBounds(true).find();
+        return pattern.matcher(name)
+                .region(start, name.length())
+                .useTransparentBounds(true)
+                .find();
     }
 
     /** Wraps a file name in order to count the steps that the regex engine spends on it. */

@@ -59,10 +59,10 @@ final class Resolver {
     private final DocumentRoot root;
     private final AccessRules access;
 
-    Resolver(LocalTarget.Directory settings, DocumentRoot root) {
+    Resolver(LocalTarget.Directory settings, DocumentRoot root, String method) {
         this.settings = settings;
         this.root = root;
-        this.access = new AccessRules(settings.rules(), root);
+        this.access = new AccessRules(settings.rules(), root, method);
     }
 
     /**
@@ -255,7 +255,7 @@ final class Resolver {
         if (access.isInternal(path, places)) {
             return Optional.of(NOT_FOUND);
         }
-        return access.isDenied(places) ? Optional.of(FORBIDDEN) : Optional.empty();
+        return access.isDenied(path, places) ? Optional.of(FORBIDDEN) : Optional.empty();
     }
 
     /** Returns whether a client may see the contents of a file or directory. */

@@ -29,14 +29,6 @@ record Response(EncodedHead head, ByteBuf start, @Nullable Body rest) {
         return new EncodedHead(status, all, length);
     }
 
-    /**
-     * Returns a copy of {@code old} with an updated {@code Date} header. The original must have been created by
-     * {@link #head}.
-     */
-    static EncodedHead withCurrentDate(EncodedHead old) {
-        return head(old.status(), old.headers().subList(1, old.headers().size()), old.contentLength());
-    }
-
     static Response withoutBody(EncodedHead head) {
         return new Response(head, Unpooled.EMPTY_BUFFER, null);
     }

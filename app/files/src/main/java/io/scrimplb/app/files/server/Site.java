@@ -16,6 +16,4 @@ record Site(
         ApplicationProblem diskProblem,
         Optional<PhpServer> php,
         ResponseLimits limits,
-        FileVersions versions,
-        BackgroundChecksums checksums,
         RefusalLog refusals) {}

@@ -1,7 +1,6 @@
 package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.model.problem.Problem;
@@ -15,10 +14,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
- * Inspects a site's public directories on behalf of {@code scrimp doctor}, starting at the root. Reports ignored access
+ * Inspects a site's public directories on behalf of {@code scrimp doctor}, starting at the root. Reports unsupported access
  * rules, unreadable {@code .htaccess} files, and directory symlinks that the server refuses to follow.
  */
 final class SiteSurvey {
@@ -41,7 +39,7 @@ final class SiteSurvey {
 
     private SiteSurvey(LocalTarget.Directory settings) throws IOException {
         this.root = new DocumentRoot(settings, findings::add);
-        this.resolver = new Resolver(settings, root);
+        this.resolver = new Resolver(settings, root, "GET");
     }
 
     /**
@@ -80,12 +78,7 @@ final class SiteSurvey {
             return;
         }
         Path real = directory.real();
-        List<Integer> lines = HtaccessParser.read(real).ignoredLines();
-        if (!lines.isEmpty()) {
-            String numbers = lines.stream().map(String::valueOf).collect(Collectors.joining(", "));
-            findings.add(FilesProblem.HTACCESS_RULES_IGNORED.of(
-                    PathText.printable(real), (lines.size() == 1 ? "line " : "lines ") + numbers));
-        }
+        HtaccessParser.read(real, "GET").problem(real).ifPresent(findings::add);
         List<String> names = root.names(directory, MAX_NAMES_PER_DIRECTORY);
         incomplete |= names.size() == MAX_NAMES_PER_DIRECTORY;
         for (String name : names) {

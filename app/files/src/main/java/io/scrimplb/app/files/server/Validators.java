@@ -13,14 +13,10 @@ import java.util.stream.Stream;
 /**
  * The ETag and modification time of a file, used to evaluate conditional requests (RFC 9110, 13).
  *
- * @param etag the entity tag, including its quotes
- * @param provisionalTag a temporary ETag, used until a large file's checksum is known. Clients may still send it
- *     afterwards
+ * @param etag the entity tag, including its quotes. Empty if the time is a placeholder, which identifies no version
  * @param modified the modification time in seconds since the epoch
- * @param timeIsReliable false if another version of the file may have the same time, so that only the tag can show that
- *     a client's copy is current
  */
-record Validators(String etag, Optional<String> provisionalTag, long modified, boolean timeIsReliable) {
+record Validators(Optional<String> etag, long modified) {
 
     /**
      * Modification times before 2 January 2000 are treated as placeholders. Reproducible builds use fixed dates in
@@ -28,24 +24,25 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
      */
     private static final long EARLIEST_REAL_SECOND = 946_771_200;
 
-    static boolean isPlaceholder(long modified) {
-        return modified < EARLIEST_REAL_SECOND;
+    /**
+     * Derives the validators from a file's metadata.
+     *
+     * @param encoding the encoding of a precompressed file. The ETag gets a suffix such as {@code .gzip}, distinct from
+     *     the {@code -gzip} used for on-the-fly compression
+     */
+    static Validators of(Instant time, long size, Optional<String> encoding) {
+        long seconds = time.getEpochSecond();
+        String tag = Long.toHexString(seconds) + "-" + Integer.toHexString(time.getNano()) + "-"
+                + Long.toHexString(size) + encoding.map("."::concat).orElse("");
+        return new Validators(
+                seconds < EARLIEST_REAL_SECOND ? Optional.empty() : Optional.of('"' + tag + '"'), seconds);
     }
 
-    boolean isProvisional() {
-        return provisionalTag.equals(Optional.of(etag));
-    }
-
-    void addTo(List<HttpHeader> response, RequestInfo request) {
-        // If the client has cached our earlier, temporary ETag, echo that tag. Clients reject a 206 or 304 whose tag
-        // does not match.
-        String sent = provisionalTag.filter(tag -> isNamedBy(request, tag)).orElse(etag);
-        response.add(new HttpHeader("ETag", sent));
-        // Omit Last-Modified if the date is a placeholder such as 1970. Browsers cache a file for a tenth of its age,
-        // which would be years.
-        if (!isPlaceholder(modified)) {
+    void addTo(List<HttpHeader> response) {
+        etag.ifPresent(tag -> {
+            response.add(new HttpHeader("ETag", tag));
             response.add(new HttpHeader("Last-Modified", DateFormatter.format(new Date(modified * 1000))));
-        }
+        });
     }
 
     /** Returns whether the request must be answered with 412 Precondition Failed. */
@@ -76,17 +73,11 @@ record Validators(String etag, Optional<String> provisionalTag, long modified, b
     }
 
     private boolean matches(String tag) {
-        return tag.equals(etag) || provisionalTag.equals(Optional.of(tag));
-    }
-
-    private static boolean isNamedBy(RequestInfo request, String tag) {
-        return Stream.of("If-Range", "If-Match", "If-None-Match")
-                .flatMap(name -> request.values(name).stream())
-                .anyMatch(line -> line.contains(tag));
+        return etag.equals(Optional.of(tag));
     }
 
     private boolean isTime(RequestInfo request, String name) {
-        return timeIsReliable
+        return etag.isPresent()
                 && seconds(request, name).filter(time -> time == modified).isPresent();
     }
 

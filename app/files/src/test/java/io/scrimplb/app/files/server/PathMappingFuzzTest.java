@@ -144,7 +144,7 @@ final class PathMappingFuzzTest {
                         .contains(path);
                 LocalTarget.Directory settings = settings(real, random);
                 DocumentRoot root = new DocumentRoot(settings);
-                Resolver.Answer answer = new Resolver(settings, root).resolve(path, false);
+                Resolver.Answer answer = new Resolver(settings, root, "GET").resolve(path, false);
                 seen.add(answer.getClass());
                 if (answer instanceof Resolver.StaticFile file) {
                     try (InputStream in = Channels.newInputStream(root.open(file.file()))) {

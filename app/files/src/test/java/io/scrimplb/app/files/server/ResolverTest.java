@@ -32,6 +32,7 @@ final class ResolverTest {
 
     private final List<Problem> refusals = new ArrayList<>();
     private LocalTarget.Directory settings;
+    private String method = "GET";
 
     @BeforeEach
     void createSite() throws IOException {
@@ -59,6 +60,10 @@ final class ResolverTest {
             true  | false | \uFEFFDENY  from ALL # private
             true  | false | Order deny,allow;Deny from all
             true  | false | Order allow,deny
+            true  | true  | AuthType Basic;Require valid-user
+            true  | true  | Require all granted;<If "true">;Require all denied;</If>
+            true  | true  | <RequireAll>;Require all granted;Require not ip 10.0.0.1;</RequireAll>
+            true  | true  | SSLRequireSSL
             true  | false | Order Allow,Deny;Allow from all;Deny from all
             true  | false | Require all \\;denied
             true  | false | <IfModule mod_authz_core.c>;Require all denied;</IfModule>;<IfModule !mod_authz_core.c>;Deny from all;</IfModule>
@@ -73,36 +78,66 @@ final class ResolverTest {
             true  | false | Require all denied;<If "false">;Require all granted;</If>
             true  | false | Deny from all;<If "false">;Allow from all;</If>
             true  | false | Deny from all;<Limit OPTIONS>;Allow from all;</Limit>
-            true  | true  | <Limit GET POST>;Deny from all;</Limit>
-            true  | true  | <Limit GET>;Require all denied;</Limit>
+            true  | false | <Limit GET POST>;Deny from all;</Limit>
+            true  | false | <Limit GET>;Require all denied;</Limit>
             true  | false | RedirectMatch 403 ^/.*$
             true  | false | Redirect 404 /
             true  | false | RewriteRule ^(.+) - [F]
-            false | true  | RewriteRule ^$ - [F]
-            false | true  | RedirectMatch 403 ^/$
-            false | true  | Order allow,deny;<Limit GET>;Allow from all;</Limit>;<Limit PUT>;Deny from all;</Limit>
+            false | false | RedirectMatch 403 ^/$
+            false | false | Order allow,deny;<Limit GET>;Allow from all;</Limit>;<Limit PUT>;Deny from all;</Limit>
             false | false | ;# Deny from all;Options -Indexes
             false | false | Order deny,allow;Deny from all;Allow from all
             false | false | <IfModule !mod_rewrite.c>;Require all denied;</IfModule>
             false | false | <Files "*.sql">;Require all denied;</Files>
             false | false | RewriteCond %{REQUEST_FILENAME} !-f;RewriteRule . /index.php [L]
-            false | true  | Order deny,allow;Deny from all;Allow from 10.0.0.1
-            false | true  | Order allow,deny;Allow from all;Deny from 10.0.0.1
-            false | true  | Require all denied;Require ip 10.0.0.1
-            false | true  | Deny from all;Require valid-user;Satisfy any
-            false | true  | <LimitExcept GET>;Require all denied;</LimitExcept>
-            false | true  | <FilesMatch "(">;Require all denied;</FilesMatch>
-            false | true  | RewriteCond %{HTTP_REFERER} spam;RewriteRule .* - [F]
-            false | true  | RewriteRule ^config - [R=404,L]
-            false | true  | php_flag engine off
+            true  | true  | Order deny,allow;Deny from all;Allow from 10.0.0.1
+            true  | true  | Order allow,deny;Allow from all;Deny from 10.0.0.1
+            true  | true  | Require all denied;Require ip 10.0.0.1
+            true  | true  | Deny from all;Require valid-user;Satisfy any
+            false | false | <LimitExcept GET>;Require all denied;</LimitExcept>
+            true  | true  | <FilesMatch "(">;Require all denied;</FilesMatch>
+            true  | true  | RewriteCond %{HTTP_REFERER} spam;RewriteRule .* - [F]
+            false | false | RewriteRule ^config - [R=404,L]
             """)
-    void obeysUnconditionalRulesAndNotesTheOthers(boolean closed, boolean ignored, String text) throws IOException {
+    void obeysUnconditionalRulesAndClosesWhatTheOthersCover(boolean closed, boolean reported, String text)
+            throws IOException {
         write("d/.htaccess", text.replace(";", "\r\n"));
 
         for (String path : List.of("/d", "/d/", "/d/a.txt", "/d/sub/b.txt", "/d/index.php/x", "/d/missing")) {
             assertThat(answer(path).equals("403")).as(path).isEqualTo(closed);
         }
-        assertThat(HtaccessParser.read(file("d")).ignoredLines().isEmpty()).isNotEqualTo(ignored);
+        assertThat(HtaccessParser.read(file("d"), method).unsupportedLines().isEmpty())
+                .isNotEqualTo(reported);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            /d/a.txt     | <Files a.txt>;Require valid-user;</Files>
+            /d/sub/b.txt | RewriteRule ^SUB/ - [NC,R=404]
+            /alias/b.txt | RewriteRule ^sub/ - [F]
+            /d/a.txt     | RewriteRule !css$ - [F]
+            /d/          | RewriteRule ^$ - [F]
+            /d/a.txt     | RewriteCond %{HTTP_REFERER} spam;RewriteRule txt$ - [F]
+            /d/sub/b.txt | Redirect 403 /d/sub
+            /d/route/x   | RedirectMatch 404 ^/d/route/x
+            /d/          | php_flag engine off
+            """)
+    void aRuleClosesOnlyWhatItCovers(String closed, String text) throws IOException {
+        write("d/.htaccess", text.replace(';', '\n'));
+        link("alias", "d/sub");
+
+        expect(closed + " 403", "/d/a.css file /d/a.css", "/ run /index.php");
+    }
+
+    @Test
+    void aRuleForSomeMethodsClosesOnlyThoseAndSaysWhy() throws IOException {
+        write("d/.htaccess", "<LimitExcept GET>\nRequire valid-user\n</LimitExcept>");
+        method = "HEAD";
+        expect("/d/ run /d/index.php");
+
+        method = "POST";
+        expect("/d/ 403");
+        assertThat(refusals).map(Problem::details).singleElement().asString().contains("d/.htaccess", "line 2");
     }
 
     @Test
@@ -131,7 +166,8 @@ final class ResolverTest {
         expect("/alias/b.txt 403", "/alias/missing 403", "/open/ 403", "/d/back/index.html 403");
         DocumentRoot root = new DocumentRoot(settings);
         for (String path : List.of("/index.html.gz", "/d", "/alias")) {
-            assertThat(new Resolver(settings, root).maySend(root.find(path).orElseThrow()))
+            assertThat(new Resolver(settings, root, method)
+                            .maySend(root.find(path).orElseThrow()))
                     .as(path)
                     .isFalse();
         }
@@ -178,14 +214,14 @@ final class ResolverTest {
     @Test
     void aFileIsParsedAgainOnlyAfterOthersHaveFilledTheCache() throws IOException {
         write(".htaccess", DENY);
-        HtaccessParser.Result first = HtaccessParser.read(file(""));
-        assertThat(HtaccessParser.read(file(""))).isSameAs(first);
+        HtaccessParser.Result first = HtaccessParser.read(file(""), method);
+        assertThat(HtaccessParser.read(file(""), method)).isSameAs(first);
 
         for (int i = 0; i <= HtaccessParser.MAX_CACHED_BYTES / HtaccessParser.MAX_BYTES; i++) {
             write("d/.htaccess", "#".repeat(HtaccessParser.MAX_BYTES - i));
-            HtaccessParser.read(file("d"));
+            HtaccessParser.read(file("d"), method);
         }
-        assertThat(HtaccessParser.read(file(""))).isEqualTo(first).isNotSameAs(first);
+        assertThat(HtaccessParser.read(file(""), method)).isEqualTo(first).isNotSameAs(first);
     }
 
     @Test
@@ -268,7 +304,7 @@ final class ResolverTest {
         expect("/storage/a run /index.php");
 
         link("../uploads", "../outside");
-        Resolver resolver = new Resolver(settings, new DocumentRoot(settings));
+        Resolver resolver = new Resolver(settings, new DocumentRoot(settings), method);
         assertThatThrownBy(() -> resolver.internal("/dl/a")).hasMessageContaining("outside allowed-dirs");
     }
 
@@ -282,7 +318,7 @@ final class ResolverTest {
 
         write("d/.htaccess", DENY);
         DocumentRoot root = new DocumentRoot(settings);
-        Resolver resolver = new Resolver(settings, root);
+        Resolver resolver = new Resolver(settings, root, method);
         for (String row : List.of(
                 "/d/a.txt file /d/a.txt",
                 "/dl/a.pdf file /dl/a.pdf",
@@ -378,7 +414,7 @@ final class ResolverTest {
 
     private String answer(String path) throws IOException {
         DocumentRoot root = new DocumentRoot(settings, refusals::add);
-        return describe(new Resolver(settings, root).resolve(path, false), root);
+        return describe(new Resolver(settings, root, method).resolve(path, false), root);
     }
 
     private static String describe(Resolver.Answer answer, DocumentRoot root) throws IOException {

@@ -64,9 +64,6 @@ public final class DiskQueue implements Executor {
     /** The client key for tasks that belong to no request. */
     private static final long NO_CLIENT = -1;
 
-    /** The client key for background work. */
-    private static final long BACKGROUND = -2;
-
     private static final LocalReply BUSY =
             new LocalReply(503, ErrorCause.OVERLOADED, "too many requests are waiting for the disk", 5);
     private static final LocalReply STALLED =
@@ -164,14 +161,6 @@ public final class DiskQueue implements Executor {
     @Override
     public void execute(Runnable cleanup) {
         add(NO_CLIENT, cleanup);
-    }
-
-    /**
-     * Queues a background task. Together, background tasks get the same share of the disk as one client. The caller
-     * must limit their number, because the queue's size limits do not apply.
-     */
-    public void executeInTurn(Runnable step) {
-        add(BACKGROUND, step);
     }
 
     /** Returns whether a task has been running for longer than the timeout. */

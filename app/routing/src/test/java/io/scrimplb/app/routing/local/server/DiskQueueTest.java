@@ -107,17 +107,6 @@ final class DiskQueueTest {
     }
 
     @Test
-    void backgroundWorkDoesNotOvertakeRequests() throws IOException {
-        hang(Duration.ofHours(1));
-        submit("192.0.2.1");
-        queue.executeInTurn(() -> results.add("step"));
-
-        disk.release();
-
-        await().untilAsserted(() -> assertThat(results).containsExactly("192.0.2.1", "step"));
-    }
-
-    @Test
     void waitsForABusyEventLoop() throws IOException {
         queue = new DiskQueue("test");
         BlockingQueue<Runnable> loop = new LinkedBlockingQueue<>();
