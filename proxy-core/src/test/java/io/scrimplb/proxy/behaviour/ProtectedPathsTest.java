@@ -118,13 +118,14 @@ class ProtectedPathsTest {
         unless paths=/api | //api/admin              | /api/admin
         unless paths=/api | /admin/../api//a/./b?//. | /api/a/b?//.
         unless paths=/api | /%61pi/%2e/%7Ea%2Fb%20c  | /api/~a%2Fb%20c
-        unless paths=/api | /api/x/..                | /api/
+        unless paths=/api | /api/x/..                | /api/x/..
+        when paths=/admin | /img/https://a.test/%7Ea | /img/https://a.test/%7Ea
         when paths=/admin | //x/admin                | /x/admin
         when paths=/admin | /admin/%2E%2e/x          | /x
-        when suffixes=.db | //x//a                   | /x/a
+        when suffixes=.db | //x//a                   | //x//a
         when methods=PUT  | //x/../%61               | //x/../%61
         """)
-    void theApplicationGetsTheFormThatWasCheckedIfAConditionReadsThePath(String rule, String sent, String got)
+    void aPathIsNormalisedOnlyIfItsReadingsDisagreeAboutACondition(String rule, String sent, String got)
             throws IOException {
         start(protection(rule));
 
@@ -394,10 +395,10 @@ class ProtectedPathsTest {
         /bucket/a//b%7E%2Bc%3D                    | Authorization: AWS4-HMAC-SHA256 Signature=0 | /bucket/a//b%7E%2Bc%3D
         /bucket//a?X-Amz-Signature=0              | Accept: */*                                 | /bucket//a?X-Amz-Signature=0
         /bucket/a%2Fb%25%20c?uploads&a=%2F        | Authorization: AWS key:0                    | /bucket/a%2Fb%25%20c?uploads&a=%2F
-        /bucket/a//b                              | Accept: */*                                 | /bucket/a/b
+        /bucket/a//b                              | Accept: */*                                 | /bucket/a//b
         //bucket/admin                            | Authorization: AWS4-HMAC-SHA256 Signature=0 | /bucket/admin
         /bucket//../admin                         | Authorization: AWS4-HMAC-SHA256 Signature=0 | 403
-        /%62ucket/a                               | Authorization: AWS4-HMAC-SHA256 Signature=0 | 400
+        /%62ucket/a                               | Authorization: AWS4-HMAC-SHA256 Signature=0 | /bucket/a
         """)
     void aSignedRequestForS3KeepsItsBytesButOpensNothing(String sent, String header, String got) throws IOException {
         start(unless("paths=/bucket"));

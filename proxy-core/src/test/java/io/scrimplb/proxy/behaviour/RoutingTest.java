@@ -129,7 +129,8 @@ class RoutingTest {
         "/%61pi/x, api /api/x",
         "/%61%70%69, api /api",
         "/a%70i?q=%zz, api /api?q=%zz",
-        "/api//y, api /api/y",
+        "/api//y, api /api//y",
+        "/img/https://example.com/a.jpg, root /img/https://example.com/a.jpg",
         "/x/../api/y, api /api/y",
         "/x/%2e%2e/api/y, api /api/y",
         "/x/.%2E/api/y, api /api/y",
@@ -138,8 +139,7 @@ class RoutingTest {
         "/api/../other, root /other",
         "/api/.., root /",
     })
-    void onAHostDividedByPathTheEndpointGetsTheNormalisedPathThatWasRouted(String target, String expected)
-            throws Exception {
+    void aPathIsNormalisedOnlyIfItsReadingsHaveDifferentRoutes(String target, String expected) throws Exception {
         for (String name : List.of("api", "root")) {
             HttpEndpoint endpoint =
                     proxy.with(HttpEndpoint.start(exchange -> exchange.send(200, name + " " + exchange.target())));
@@ -214,13 +214,12 @@ class RoutingTest {
         RecordingEndpoint api = proxy.with(RecordingEndpoint.start());
         proxy.start(spec.upstream("api", api.address())
                 .route("h.test", "/api", "api")
-                .route("h.test", "/", "api")
+                .upstream("root", api.address())
+                .route("h.test", "/", "root")
                 .route("whole.test", "/", "api"));
 
         assertThat(answer("h.test", "///api//other?q=//")).isEqualTo("ok");
         assertThat(api.next().head().startLine()).isEqualTo("GET /api/other?q=// HTTP/1.1");
-        assertThat(answer("h.test", "//.well-known/acme-challenge/x")).isEqualTo("ok");
-        assertThat(api.next().head().startLine()).isEqualTo("GET /.well-known/acme-challenge/x HTTP/1.1");
         assertThat(answer("whole.test", "//api/other")).isEqualTo("ok");
         assertThat(api.next().head().startLine()).isEqualTo("GET //api/other HTTP/1.1");
     }

@@ -23,6 +23,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.ScriptContext;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.seed.io.IoErrorText;
@@ -270,7 +271,11 @@ public final class PhpServer {
                         .closeForcibly();
             } else {
                 try (Socket trial = new Socket()) {
-                    trial.connect(resolveHost(), CONNECT_MILLIS);
+                    List<InetSocketAddress> hosts = resolveHost();
+                    int port = hosts.get(0).getPort();
+                    InetAddress host = Prober.choose(
+                            hosts.stream().map(InetSocketAddress::getAddress).toList(), port);
+                    trial.connect(new InetSocketAddress(host, port), CONNECT_MILLIS);
                 }
             }
             reached();

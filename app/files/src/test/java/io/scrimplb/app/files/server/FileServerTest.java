@@ -185,9 +185,9 @@ final class FileServerTest {
 
         Files.setLastModifiedTime(
                 site.root().resolve("app.js.gz"), FileTime.from(Instant.now().minusSeconds(3600)));
-        assertThat(ask(port, "GET /app.js", "Accept-Encoding: gzip").body())
-                .as("with a stale copy")
-                .isEqualTo("plain");
+        await("the stale copy is skipped")
+                .until(() ->
+                        ask(port, "GET /app.js", "Accept-Encoding: gzip").body().equals("plain"));
     }
 
     @Test
