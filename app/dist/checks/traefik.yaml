@@ -101,25 +101,28 @@ services:
       - traefik.http.routers.site-http.rule=Host(`shared.example.com`)
       - traefik.http.routers.site-http.entrypoints=web
       - traefik.http.routers.site-http.middlewares=temporary
+      - traefik.http.routers.staff.rule=Host(`shared.example.com`) && PathPrefix(`/staff`)
+      - traefik.http.routers.staff.entrypoints=websecure
+      - traefik.http.routers.staff.middlewares=staff
       - traefik.http.middlewares.temporary.redirectscheme.scheme=https
   admin:
     <<: *application
     labels:
       - traefik.enable=true
-      - traefik.http.routers.admin.rule=Host(`shared.example.com`) && PathPrefix(`/admin`)
+      - traefik.http.routers.admin.rule=Host(`shared.example.com`) && PathPrefix(`/admin/`)
       - traefik.http.routers.admin.entrypoints=websecure
       - traefik.http.routers.admin.middlewares=admins
       - traefik.http.middlewares.admins.basicauth.users=anna:$$apr1$$rfxpN3Vi$$cbVxIMrEBfobWLmHO9hAP.
       - traefik.http.middlewares.admins.basicauth.realm=Back office
       - traefik.http.middlewares.admins.basicauth.headerField=X-Test-User
-  everywhere:
+  tool:
     <<: *application
     labels:
       - traefik.enable=true
-      - traefik.http.routers.everywhere.rule=PathPrefix(`/everywhere`)
-      - traefik.http.routers.everywhere.priority=1000
-      - traefik.http.routers.everywhere.middlewares=everywhere
-      - traefik.http.middlewares.everywhere.headers.customRequestHeaders.X-Test-Router=everywhere
+      - traefik.http.routers.tool.rule=Host(`shared.example.com`) && PathPrefix(`/tool`)
+      - traefik.http.routers.tool.priority=1000
+      - traefik.http.routers.tool.middlewares=tool
+      - traefik.http.middlewares.tool.headers.customRequestHeaders.X-Test-Router=tool
   fallback:
     <<: *application
     labels:

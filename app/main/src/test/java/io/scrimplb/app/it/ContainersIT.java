@@ -233,7 +233,7 @@ class ContainersIT {
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();
         String[] web = {"scrimp.name=web", "scrimp.domains=a.test", "scrimp.listen-port=" + listenPort};
-        String[] admin = {"scrimp.paths=/admin", web[1], web[2], "scrimp.queue-timeout=1m"};
+        String[] admin = {"scrimp.name=admin", "scrimp.paths=/admin", web[1], web[2], "scrimp.queue-timeout=1m"};
         endpoint("127.0.0.1");
         TestEndpoint second = endpoint("127.0.0.2");
         endpoint("127.0.0.3");

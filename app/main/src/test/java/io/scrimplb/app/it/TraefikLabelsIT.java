@@ -12,8 +12,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -142,22 +140,26 @@ class TraefikLabelsIT {
     }
 
     @Test
-    void aPrefixProtectsPartialSegmentsOfAnotherContainer() throws Exception {
+    void aProtectedPrefixWithinAnotherContainersSiteIsServedOnceItEndsInASlash() throws Exception {
         run("site", SITE);
-        startBalancer(true);
-        await("https://a.test/admin2", "site got");
         run("admin", ADMIN, "R.admin.middlewares=a", "M.a" + USERS);
-        await("https://a.test/admin", "HTTP/1.1 401");
+        startBalancer(true).awaitLog("write PathPrefix(`/admin/`)");
+        await("https://a.test/", "site got");
+        assertThat(curl("https://a.test/admin/a")).startsWith("HTTP/1.1 503");
 
-        assertThat(curl("https://a.test/admin2")).startsWith("HTTP/1.1 401");
-        assertThat(curl("https://a.test/admin2", "-u", "anna:secret"))
-                .contains("site got")
-                .doesNotContain("authorization");
         engine.destroy("admin");
-        await("https://a.test/admin2", "site got");
-        run("refused", ADMIN, "R.admin.middlewares=login@file");
-        await("https://a.test/admin2", "HTTP/1.1 503");
-        assertThat(curl("https://a.test/admi")).contains("site got");
+        run("admin", ADMIN.replace("/admin", "/admin/"), "R.admin.middlewares=a", "M.a" + USERS);
+        await("https://a.test/admin/a", "HTTP/1.1 401");
+        assertThat(curl("https://a.test/admin")).startsWith("HTTP/1.1 401");
+    }
+
+    @Test
+    void aPathWithAnUnknownMiddlewareDoesNotFallThroughToTheSite() throws Exception {
+        run("site", SITE);
+        run("admin", ADMIN, "R.admin.middlewares=login@file");
+        startBalancer(true);
+        await("https://a.test/", "site got");
+        assertThat(curl("https://a.test/admin")).startsWith("HTTP/1.1 503");
     }
 
     @Test
@@ -169,7 +171,7 @@ class TraefikLabelsIT {
 
         await("https://a.test/blog", "site got");
         assertThat(curl("https://a.test/b%C3%BCro")).doesNotContain("office got");
-        assertThat(curl("https://a.test/shop2")).startsWith("HTTP/1.1 503");
+        assertThat(curl("https://a.test/shop")).doesNotContain("shop got");
     }
 
     @Test
@@ -181,32 +183,6 @@ class TraefikLabelsIT {
         await("https://a.test/", "notice got");
         engine.state("notice", "exited", "die");
         await("https://a.test/", "site got");
-    }
-
-    @Test
-    void prefixesAreBlockedIfTheirFiltersDoNotFitOrAnotherHostIsMalformed() throws Exception {
-        String prefixes = IntStream.range(0, 40).mapToObj("`/p%dx`"::formatted).collect(Collectors.joining(","));
-        run("site", SITE, "R.any.rule=PathPrefix(`/`)");
-        run("many", "R.many.rule=Host(`a.test`)&&PathPrefix(" + prefixes + ")", "R.many.middlewares=a");
-        run("admin", ADMIN, "R.admin.middlewares=a", "M.a" + USERS);
-        run("typo", "R.typo.rule=Host(`b..test`,`b.test`)&&PathPrefix(`/secret`)", "R.typo.middlewares=a");
-        startBalancer(true);
-        await("https://a.test/", "site got");
-        assertThat(curl("https://a.test/admin2")).contains("HTTP/1.1 401");
-        assertThat(curl("https://a.test/p0x2")).contains("HTTP/1.1 503");
-        assertThat(curl("https://a.test/p39x2")).contains("HTTP/1.1 503");
-        await("https://b.test/", "site got");
-        assertThat(curl("https://b.test/secret2")).contains("HTTP/1.1 503");
-    }
-
-    @Test
-    void aContainerKeepsTheRoutesThatNoPriorityHides() throws Exception {
-        run("site", SITE, ADMIN);
-        startBalancer(true);
-        await("https://a.test/admin", "site got");
-        run("notice", ADMIN.replace("R.admin", "R.notice"), "R.notice.priority=100");
-        await("https://a.test/admin", "notice got");
-        assertThat(curl("https://a.test/")).contains("site got");
     }
 
     @Test
@@ -227,12 +203,14 @@ class TraefikLabelsIT {
         network = fabric.on("public");
         httpsPort = 443;
         run(
-                "traefik",
+                "site",
+                SITE,
+                "R.site.tls=true",
                 "R.all.rule=HostRegexp(`{host:.+}`)",
                 "R.all.entrypoints=web",
                 "R.all.middlewares=a",
                 "M.a.redirectscheme.scheme=https");
-        run("site", SITE, "R.site.tls=true");
+
         run(
                 "admin",
                 ADMIN,
@@ -266,7 +244,7 @@ class TraefikLabelsIT {
                 .under(List.of("bash", "-c", "exec script -qec \"${*@Q}\" /dev/null", "bash"))
                 .start();
         command.awaitStdout(line -> line.contains("site: a.test/ (open to everybody)"), "the list of routes");
-        command.awaitStdout(line -> line.contains("a.test/admin* to admin"), "the note on partial segments");
+        command.awaitStdout(line -> line.contains("whole segments"), "the note on partial segments");
         command.say(answer);
         command.awaitStdout(line -> line.contains("Publish these routes? [y/N]"), "the question");
         return command.awaitExit();

@@ -10,7 +10,10 @@ import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
@@ -188,7 +191,23 @@ public final class SavedBackends {
         }
         return backends(document, Duration.ZERO).stream()
                 .filter(backend -> backend.facts().claims().unlimited() || cluster.keepsTokensOf(mark))
+                .map(SavedBackends::withoutContainerAddresses)
                 .toList();
+    }
+
+    /** After a reboot, the engine may give a container's address or published port to another container. */
+    private static SavedBackend withoutContainerAddresses(SavedBackend backend) {
+        Announcement saved = backend.announcement();
+        List<Application> applications = saved.applications().stream()
+                .map(application -> application.isContainer() && application.hasPort() && !application.isStopped()
+                        ? application.at(Application.NO_PORT, NamedEndpoint.of(application.endpointName(), null))
+                        : application)
+                .toList();
+        return new SavedBackend(
+                backend.member(),
+                saved.via(saved.advertiseAddress(), applications, saved.tunnel()),
+                backend.facts(),
+                backend.lastSeen());
     }
 
     /** @param shift the offset that converts the document's timestamps from its writer's clock to ours */

@@ -253,7 +253,8 @@ public final class Announcer implements Feature, MembershipEvents {
         List<String> names =
                 next.applications().stream().map(Application::name).distinct().toList();
         addresses.announced(
-                next.via(next.advertiseAddress(), List.copyOf(offered.reachable()), next.tunnel()),
+                next.via(next.advertiseAddress(), List.copyOf(offered.reachable()), next.tunnel())
+                        .plus(next.applications()),
                 audience.membership().orElseThrow().view().self().address().getAddress());
         publish(next);
         announced.run();

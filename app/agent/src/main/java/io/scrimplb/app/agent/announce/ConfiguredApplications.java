@@ -4,18 +4,16 @@ import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 
 /** Provides the applications defined in the configuration file or with {@code --app}. Thread-safe. */
 final class ConfiguredApplications implements ApplicationSource {
-    private final Set<String> flags;
+
     private volatile LoadedConfig loaded;
     private Consumer<Contents> consumer = contents -> {};
 
     ConfiguredApplications(LoadedConfig loaded) {
         this.loaded = loaded;
-        this.flags = loaded.applicationsOfFlags();
     }
 
     @Override
@@ -26,10 +24,6 @@ final class ConfiguredApplications implements ApplicationSource {
     @Override
     public Optional<ValueOrigin> origin(String application) {
         return loaded.originOf(application);
-    }
-
-    boolean isFlag(String application) {
-        return flags.contains(application);
     }
 
     @Override

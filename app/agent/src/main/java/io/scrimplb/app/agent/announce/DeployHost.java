@@ -6,6 +6,7 @@ import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.agent.deploy.SystemdUnit;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.app.routing.local.LocalApplications;
@@ -31,6 +32,13 @@ record DeployHost(
     @Override
     public Map<String, List<ApplicationDefinition>> defined() {
         return offered.defined();
+    }
+
+    @Override
+    public List<String> sourcesOf(String application) {
+        return announcer.origins(application).stream()
+                .map(ValueOrigin::toString)
+                .toList();
     }
 
     @Override

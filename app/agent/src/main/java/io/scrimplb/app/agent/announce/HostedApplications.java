@@ -29,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * Assembles the features that manage the applications on this machine. The load balancer or backend creates an instance
@@ -93,27 +92,20 @@ public final class HostedApplications {
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        // Load the application files first, because they override --app flags. Otherwise, an overridden flag could
-        // briefly take effect.
         var applicationFiles = new ApplicationFiles(loaded, files);
         sources.add(applicationFiles);
         sources.add(configured);
 
-        // Containers come last, so that the other sources win conflicts over names and routes.
         if (containers.isPresent()) {
             sources.add(new ContainerApplications(containers.get()));
         }
 
         var offered = new OfferedApplications(
-                Stream.concat(Stream.of(configured), sources.stream())
-                        .map(ApplicationSource::name)
-                        .distinct()
-                        .toList(),
+                sources.stream().map(ApplicationSource::name).toList(),
                 local,
                 new WatchedHosts(InetAddress::getAllByName, Worker.named("host-lookups")),
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);
-        offered.flags(configured::isFlag);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
         var host = new DeployHost(offered, announcer, addresses, local);
         this.deploys = new Deploys(

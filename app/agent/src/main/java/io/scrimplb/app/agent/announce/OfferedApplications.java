@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
@@ -21,6 +20,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,8 +36,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Merges the applications from all sources into the announcement. If two sources define the same name, the first source
- * wins, except that an application file overrides an {@code --app} flag. Thread-safe.
+ * Merges the applications from all sources into the announcement. Every definition is announced, and the load balancers
+ * decide between those with the same name or route. Thread-safe.
  */
 final class OfferedApplications {
     private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
@@ -49,7 +48,6 @@ final class OfferedApplications {
     private @Nullable String advertiseAddress;
     private final Problems problems = new Problems();
 
-    private Predicate<String> isFlag = application -> false;
     /** Maps each application name to the name of its source. Includes applications that could not be announced. */
     private Map<String, String> origins = Map.of();
 
@@ -69,7 +67,7 @@ final class OfferedApplications {
     private volatile Map<String, Application> endpoints = Map.of();
 
     /**
-     * Placeholders for invalid or conflicting definitions. Announcing a placeholder makes the load balancers block the
+     * Placeholders for invalid definitions. Announcing a placeholder makes the load balancers block the
      * definition's routes.
      */
     private List<Application> closed = List.of();
@@ -78,7 +76,7 @@ final class OfferedApplications {
     private Announcement current;
 
     /**
-     * @param sources the source names, in order of precedence
+     * @param sources the source names. Commands, deploys and sleep act on the first source that has an application
      * @param local opens ports for directories and sockets
      */
     OfferedApplications(
@@ -99,8 +97,8 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns placeholders for the applications that cannot be served because their definitions are invalid or
-     * conflicting. Announcing these along with {@link #current} tells load balancers to block those applications'
+     * Returns placeholders for the applications that cannot be served because their definitions are
+     * invalid. Announcing these along with {@link #current} tells load balancers to block those applications'
      * routes; see {@link Application#closed}.
      */
     synchronized List<Application> closed() {
@@ -128,15 +126,6 @@ final class OfferedApplications {
         }
         overlay = next;
         return merge();
-    }
-
-    /**
-     * Specifies which applications come from the {@code --app} flag. An application file may override them.
-     *
-     * @param names returns true for the name of such an application
-     */
-    synchronized void flags(Predicate<String> names) {
-        isFlag = names;
     }
 
     /**
@@ -195,73 +184,69 @@ final class OfferedApplications {
     }
 
     /**
-     * Returns the endpoints defined by all sources, keyed by application name.
+     * Returns the endpoints on which commands, deploys and sleep act, keyed by application name.
      *
-     * @param skipped collects the definitions that cannot be used
+     * @param others collects the remaining valid definitions, which are announced as they are
+     * @param skipped collects the invalid definitions
      */
-    private Map<String, List<ApplicationDefinition>> read(List<Problem> found, List<ApplicationDefinition> skipped) {
-        List<ApplicationDefinition> all = new ArrayList<>();
-        Map<String, String> unreadable = new HashMap<>();
+    private Map<String, List<ApplicationDefinition>> read(
+            List<Problem> found, List<ApplicationDefinition> others, List<ApplicationDefinition> skipped) {
+        Map<String, List<ApplicationDefinition>> byName = new LinkedHashMap<>();
         origins = new HashMap<>();
-        sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
-                .filter(definition -> !definition.application().isClosed())
-                .map(ApplicationDefinition::name)
-                .filter(isFlag)
-                .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
-        sources.forEach((name, present) -> {
-            for (Problem problem : present.problems()) {
-                found.add(ofSource(name, problem));
-            }
-            for (ApplicationDefinition application : present.applications()) {
-                if (application.application().isClosed()) {
-                    skipped.add(application);
-                    if (!name.equals(DockerConfig.NAME)) {
-                        unreadable.putIfAbsent(application.name(), name);
-                    }
-                    continue;
-                }
-                if (name.equals(DockerConfig.NAME) && unreadable.containsKey(application.name())) {
-                    // Even an invalid application file reserves its name. A typo must not let a container take over the
-                    // application.
-                    origins.putIfAbsent(application.name(), unreadable.get(application.name()));
-                }
-                String first = origins.computeIfAbsent(application.name(), unused -> name);
-                if (first.equals(name)) {
-                    all.add(application);
-                } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
-                    // Both a file and an --app flag define this application, and the file wins. Warn, because deleting
-                    // the file later reactivates the flag, which may lack the file's password.
-                    found.add(AgentProblem.APPLICATION_FLAG_OVERRIDDEN.of(application.name()));
+        sources.forEach((source, contents) -> {
+            contents.problems().forEach(problem -> found.add(ofSource(source, problem)));
+            List<ApplicationDefinition> idleLast = new ArrayList<>(contents.applications());
+            idleLast.sort(Comparator.comparing(OfferedApplications::isIdleContainer));
+            for (ApplicationDefinition definition : idleLast) {
+                String name = definition.name();
+                if (definition.application().isClosed()) {
+                    skipped.add(definition);
+                } else if (!origins.computeIfAbsent(name, unused -> source).equals(source)) {
+                    others.add(definition);
+                } else if (isIdleContainer(definition) && byName.containsKey(name)) {
+                    // A deploy or a wake-up must not wait for a container that was left behind.
+                    others.add(definition);
                 } else {
-                    skipped.add(application);
-                    found.add(ofSource(
-                            name,
-                            AgentProblem.APPLICATION_NAME_TAKEN.of(
-                                    application.name(), displayName(name), displayName(first))));
+                    byName.computeIfAbsent(name, unused -> new ArrayList<>()).add(definition);
                 }
             }
         });
-        return all.stream()
-                .collect(Collectors.groupingBy(ApplicationDefinition::name, LinkedHashMap::new, Collectors.toList()));
+        return byName;
     }
 
-    private boolean isFirst(String source) {
-        return sources.keySet().iterator().next().equals(source);
+    private static boolean isIdleContainer(ApplicationDefinition definition) {
+        return definition.application().isContainer()
+                && !definition.application().hasPort();
+    }
+
+    /** Numbers the endpoints that several sources define, because identities are unique within an announcement. */
+    private static List<Application> withDistinctIdentities(List<Application> applications) {
+        Map<String, Integer> counts = new HashMap<>();
+        List<Application> distinct = new ArrayList<>();
+        for (Application application : applications) {
+            int count = counts.merge(application.identity(), 1, Integer::sum);
+            distinct.add(
+                    count == 1
+                            ? application
+                            : application.at(
+                                    application.applicationPort(),
+                                    NamedEndpoint.of(
+                                            application.endpointName() + "[" + count + "]", application.host())));
+        }
+        return distinct;
     }
 
     private static Problem ofSource(String source, Problem problem) {
         return problem.withSubject(new Subject(source, problem.subject().name()));
     }
 
-    private static String displayName(String source) {
-        return source.equals(Subject.APPLICATION_FILE) ? "apps.d" : source;
-    }
-
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
         List<ApplicationDefinition> skipped = new ArrayList<>();
-        Map<String, List<ApplicationDefinition>> definitions = read(found, skipped);
+        List<ApplicationDefinition> others = new ArrayList<>();
+        Map<String, List<ApplicationDefinition>> definitions = read(found, others, skipped);
         Overlay.Result wanted = overlay.apply(definitions);
+        wanted.announced().addAll(others);
         List<ApplicationDefinition> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
 
@@ -274,6 +259,7 @@ final class OfferedApplications {
                         .map(host -> new HostPort(host, definition.application().applicationPort())))
                 .collect(Collectors.toSet()));
         Map<String, Application> placed = new HashMap<>();
+        Map<ApplicationDefinition, Application> byDefinition = new IdentityHashMap<>();
         for (ApplicationDefinition one : all) {
             String source = origins.getOrDefault(one.name(), "");
             if (one.local().isEmpty()
@@ -290,7 +276,9 @@ final class OfferedApplications {
                         .map(ports::get)
                         .map(one.application()::withPort)
                         .orElse(one.application());
-                placed.putIfAbsent(place(one), resolved(application, problem -> found.add(ofSource(source, problem))));
+                Application resolved = resolved(application, problem -> found.add(ofSource(source, problem)));
+                placed.putIfAbsent(place(one), resolved);
+                byDefinition.put(one, resolved);
             }
         }
         found.sort(Comparator.comparing(Problem::severity));
@@ -299,10 +287,10 @@ final class OfferedApplications {
                 .map(Problem::details)
                 .distinct()
                 .forEach(message -> log.warn("{}", message));
-        List<Application> applications = wanted.announced().stream()
-                .map(one -> placed.get(place(one)))
+        List<Application> applications = withDistinctIdentities(wanted.announced().stream()
+                .map(byDefinition::get)
                 .filter(Objects::nonNull)
-                .toList();
+                .toList());
         boolean changed = !placed.equals(endpoints);
         endpoints = placed;
         List<Application> nextClosed = IntStream.range(0, skipped.size())

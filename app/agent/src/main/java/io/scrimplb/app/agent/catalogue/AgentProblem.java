@@ -32,17 +32,6 @@ public enum AgentProblem implements ProblemCode {
             "An application on {machine} is not served",
             "{file} cannot be moved to {directory}: {error}.",
             "Move or delete the file, and restart Scrimp LB.")),
-    APPLICATION_NAME_TAKEN(error(
-            "definitions",
-            "An application on {machine} is defined twice",
-            "The definition of {application} from {ignored} is skipped, because {used} defines an application"
-                    + " with the same name.",
-            "Remove or rename one of the two.")),
-    APPLICATION_FLAG_OVERRIDDEN(warning(
-            "definitions",
-            "An application on {machine} is defined twice",
-            "{application} is served as defined in apps.d, and its --app flag is ignored.",
-            "Start the process without that flag.")),
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
@@ -126,27 +115,19 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "A container on {machine} was refused",
             "The container {container} is not served: {reason}.",
-            "Replace or remove what is not supported. If you set scrimp.domains, all of the other proxy's settings are"
-                    + " ignored, including those that restrict access.")),
+            "Correct the labels and recreate the container.")),
     CONTAINER_UNCONFIRMED(error(
             "docker",
             "A container on {machine} is waiting for confirmation",
             "The container {container} is not served yet. Its Traefik labels would publish {routes}.",
             "Check whether Traefik's own configuration protected it, and then run 'scrimp confirm' on that machine.")),
-    CONTAINER_CONFLICT(error(
+    CONTAINER_PROTECTION_IGNORED(error(
             "docker",
             "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} is already"
-                    + " defined by {owner}, which has different {settings}.",
-            "Give both containers the same labels, give this container another scrimp.name, or remove the"
-                    + " other container.")),
-    CONTAINER_OUTDATED(error(
-            "docker",
-            "A container on {machine} was refused",
-            "The container {container} is not served: the application {application} is already"
-                    + " defined by {owner}, which has different {settings}.",
-            "Give both containers the same labels, or give this container another scrimp.name. To replace the other"
-                    + " container, remove it and then recreate this one.")),
+            "The container {container} is not served: {label} may restrict access to it, and would not apply to the"
+                    + " routes that its other labels define.",
+            "Write the restriction as scrimp.filters and remove {label}. To keep Traefik's labels instead, use"
+                    + " --docker traefik, and remove the scrimp labels for domains, paths and the port.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} was refused",

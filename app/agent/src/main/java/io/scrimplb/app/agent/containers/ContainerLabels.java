@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationDefinition;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -34,16 +36,15 @@ import org.jspecify.annotations.Nullable;
  * @param closed placeholders to announce if the container cannot be served. They block its routes, so that its requests
  *     do not go to another application
  * @param service "project/service" for a Compose container, otherwise the container's name
- * @param joins whether this container forms one application with other containers that have the same routes, regardless
- *     of their names
+ * @param routers the Traefik routers from which the routes were translated, if any
  */
 record ContainerLabels(
         List<Labelled> applications,
         List<Problem> problems,
         List<ApplicationDefinition> closed,
         String service,
-        boolean joins,
-        Translation.Kind kind) {
+        boolean fromTraefik,
+        List<TraefikLabels.Router> routers) {
     /**
      * An application defined by a container's labels.
      *
@@ -78,8 +79,7 @@ record ContainerLabels(
         }
     }
 
-    static final ContainerLabels NONE =
-            new ContainerLabels(List.of(), List.of(), List.of(), "", false, Translation.Kind.OTHER);
+    static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false, List.of());
     static final String COMPOSE = "com.docker.compose.";
 
     /** The labels that identify a Compose service. */
@@ -92,6 +92,8 @@ record ContainerLabels(
     private static final String NAME = "name";
     private static final String UDP_PORT = "/udp";
     private static final Set<String> DOMAINS = Set.of("domains", "domain");
+    private static final Pattern FILTER_NUMBER = Pattern.compile("filters[.\\[]([0-9]{1,4})");
+    private static final Set<String> PATHS = Set.of("paths");
     private static final Set<String> PORT = Set.of("port", "application-port");
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
 
@@ -101,7 +103,8 @@ record ContainerLabels(
      */
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
-    static ContainerLabels read(Container container, DockerConfig config, TraefikNeighbours neighbours) {
+    /** @param shared the definitions that other containers have for the Traefik middlewares that this one names */
+    static ContainerLabels read(Container container, DockerConfig config, Map<String, List<Definition>> shared) {
         Map<String, String> own = new HashMap<>();
         container.labels().forEach((label, value) -> {
             if (label.startsWith(PREFIX)) {
@@ -116,9 +119,8 @@ record ContainerLabels(
             return NONE;
         }
         String name = name(container);
-        Translation traefik = config.readsTraefik()
-                ? new TraefikLabels(container).translate(config, name, neighbours)
-                : Translation.NONE;
+        var traefikLabels = new TraefikLabels(container);
+        Translation traefik = config.readsTraefik() ? traefikLabels.translate(config, name, shared) : Translation.NONE;
         boolean virtualHost =
                 config.labels().contains(DockerConfig.Labels.VIRTUAL_HOST) && traefik.equals(Translation.NONE);
         Translation foreign =
@@ -134,6 +136,13 @@ record ContainerLabels(
         String shownName = QuotedText.printable(container.name());
         List<Problem> problems = new ArrayList<>();
         foreign.refusals().forEach(why -> problems.add(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(shownName, why)));
+        boolean fromTraefik = translated && !virtualHost;
+        Optional<String> lost = traefikLabels
+                .restriction(config, shared)
+                .filter(label -> !fromTraefik || overrides(own, traefik))
+                .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
+        lost.ifPresent(label ->
+                problems.add(AgentProblem.CONTAINER_PROTECTION_IGNORED.of(shownName, QuotedText.printable(label))));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
             problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(SettingProblem.VALUE_INVALID.at(
                     new ValueOrigin.Container(container.name()),
@@ -159,17 +168,26 @@ record ContainerLabels(
             theirs.keySet().stream().filter(key -> key.startsWith("filters.")).forEach(labels::remove);
             closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
-        // Unnamed containers with the same routes are merged into one application. The scrimp.name label counts as a
-        // name. So does a Compose service name, unless the routes come from nginx-proxy's VIRTUAL_HOST.
-        boolean joins = !own.containsKey(NAME)
-                && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
         return new ContainerLabels(
                 problems.isEmpty() ? applications : List.of(),
                 problems.stream().distinct().limit(MAX_PROBLEMS).toList(),
                 closed,
                 service(container),
-                joins,
-                foreign.kind());
+                fromTraefik,
+                fromTraefik && !has(own, PATHS) ? traefikLabels.routers() : List.of());
+    }
+
+    /** Returns whether the container's own labels would change which requests pass the translated filters. */
+    private static boolean overrides(Map<String, String> own, Translation translation) {
+        long ports = translation.applications().values().stream()
+                .map(labels -> labels.get("port"))
+                .distinct()
+                .count();
+        boolean changesFilter = own.keySet().stream()
+                .map(FILTER_NUMBER::matcher)
+                .anyMatch(number ->
+                        number.lookingAt() && Integer.parseInt(number.group(1)) >= TraefikLabels.FIRST_FILTER);
+        return has(own, PATHS) || (has(own, PORT) && ports > 1) || changesFilter;
     }
 
     /** Returns true if the container can be ignored: its labels define no application and have no errors. */
@@ -177,15 +195,18 @@ record ContainerLabels(
         return applications.isEmpty() && problems.isEmpty();
     }
 
-    boolean hasInvalidLabel() {
-        return problems.stream().anyMatch(problem -> problem.code() == AgentProblem.CONTAINER_LABEL_INVALID);
+    /** Returns the port on which all of the container's routes listen, or empty for the default port. */
+    Optional<Integer> listenPort() {
+        return closed.isEmpty()
+                ? Optional.empty()
+                : Optional.ofNullable(closed.get(0).application().listenPort());
     }
 
     /** Returns a copy with no applications and with {@code reason} added to the problems. */
     ContainerLabels refused(Problem reason) {
         List<Problem> all = new ArrayList<>(problems);
         all.add(reason);
-        return new ContainerLabels(List.of(), all, closed, service, joins, kind);
+        return new ContainerLabels(List.of(), all, closed, service, fromTraefik, routers);
     }
 
     /**

@@ -5,26 +5,26 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
-import io.scrimplb.app.agent.containers.TraefikNeighbours.Neighbour;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.Origin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -38,21 +38,14 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  *
  * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running, healthy and not stopping.
- * A TCP container must also have accepted a connection. An application without ready containers keeps its routes and
- * filters.
- *
- * <p>The first Compose service or standalone container to define an application is its <em>owner</em>. Other containers
- * may share the traffic if they have the same filters and routes. They may also stand in while the owner is not ready;
- * see {@code mayBeReplacedBy} for the security rules.
+ * A TCP container must also have accepted a connection. Any other container is reported without a port. The load
+ * balancers decide between containers that have the same name or route.
  */
 final class ContainerTable {
     /** The precision of the time limits below. */
     static final Duration TICK = Duration.ofSeconds(1);
 
-    /**
-     * How long to wait for a replacement after an application's last container is deleted, before treating the
-     * application as removed.
-     */
+    /** How long a deleted container is still reported, unless its service has another container. */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
     /**
@@ -76,6 +69,7 @@ final class ContainerTable {
     /**
      * The applications and problems found among the containers.
      *
+     * @param applications the definitions of the newest container first, and those of deleted containers last
      * @param containers maps an application's name to the IDs of the containers to stop when it is idle
      */
     record Result(
@@ -93,12 +87,6 @@ final class ContainerTable {
          * container's labels must be translated again.
          */
         private Map<String, List<Definition>> shared = Map.of();
-
-        /** This container's Traefik routers, or null if its routes do not come from Traefik's labels. */
-        private @Nullable Neighbour routers;
-
-        /** Describes the routes that are withheld until the operator confirms them. */
-        private List<String> unconfirmed = List.of();
 
         /** When the container entered its current state. */
         private Instant since;
@@ -124,6 +112,13 @@ final class ContainerTable {
             return container.state() == State.RUNNING && signalled == null && !outdated;
         }
 
+        /** Returns the container's address, or empty if it is not ready for requests. */
+        Optional<Way> wayTo(Labelled application) {
+            return Optional.ofNullable(
+                            ways.get(application.config().application().applicationPort()))
+                    .filter(way -> isUp());
+        }
+
         boolean maySleep() {
             return labels.applications().stream()
                     .anyMatch(one -> one.config().sleep().isPresent());
@@ -135,114 +130,24 @@ final class ContainerTable {
         }
     }
 
-    /** A container whose labels make it a potential endpoint of an application. */
-    private record Candidate(Entry entry, Labelled application) {
-        /** Returns the container's address, or empty if it is not ready for requests. */
-        Optional<Way> way() {
-            return Optional.ofNullable(
-                            entry.ways.get(application.config().application().applicationPort()))
-                    .filter(way -> entry.isUp());
-        }
+    /** @param since when the container was deleted, or when the engine was last unreachable */
+    private record Deleted(Container container, ContainerLabels labels, Instant since) {}
 
-        String service() {
-            return entry.labels.service();
-        }
-    }
-
-    /** An application that has, or recently had, containers. */
-    private static final class Known {
-        private Labelled latest;
-        private boolean joins;
-
-        /**
-         * The Compose service or standalone container whose labels define this application. If several use the same
-         * application name, this is normally the one that was seen first. Null until a container with valid labels
-         * appears.
-         */
-        private @Nullable String owner;
-
-        /** When we last saw a container, running or stopped, of the service that defines this application. */
-        private Instant ownerSeen = Instant.EPOCH;
-
-        /** Creation time of the container that supplied the {@code latest} labels. */
-        private Instant ownerCreated = Instant.EPOCH;
-
-        /**
-         * The last time that {@code owner} had a container ready for requests. If it never had one, the time at which
-         * the application was discovered.
-         */
-        private Instant ownerReady;
-
-        /**
-         * Whether the service that defines this application had a container ready for requests when we last checked.
-         */
-        private boolean ownerWasReady;
-
-        /** The container that last served this application while its usual service was down, or null. */
-        private @Nullable Candidate standIn;
-
-        /** The containers whose labels define this application, oldest first. */
-        private List<Candidate> candidates = new ArrayList<>();
-
-        private Instant lastSeen = Instant.EPOCH;
-        private Instant lastReady = Instant.EPOCH;
-        private List<Entry> entries = new ArrayList<>();
-        private List<ApplicationDefinition> endpoints = new ArrayList<>();
-
-        Known(Labelled latest, Instant now) {
-            this.latest = latest;
-            this.ownerReady = now;
-        }
-
-        /**
-         * Returns whether another container may serve this application during an outage. For example, a
-         * password-protected site must not fall back to a forgotten old container that has no password. A container
-         * created during the outage counts as an intended replacement.
-         */
-        boolean mayBeReplacedBy(Candidate other) {
-            Instant created = other.entry().container.created();
-            Labelled application = other.application();
-            boolean protects = application.settings().hasFiltersOf(latest.settings())
-                    || (isProtected(application) && created.isAfter(ownerCreated));
-            return !isProtected(latest)
-                    || created.isAfter(ownerReady)
-                    || (protects
-                            && covers(
-                                    application.config().application(),
-                                    latest.config().application()));
-        }
-
-        /**
-         * Returns the service, if any, that has taken over this application with a newer container and different access
-         * filters. Such a takeover is permanent, because load balancers then reject containers with the old filters.
-         */
-        Optional<String> newerProtection() {
-            return Optional.ofNullable(standIn)
-                    .filter(other -> other.entry().container.created().isAfter(ownerCreated)
-                            && isProtected(other.application())
-                            && !other.application().settings().hasFiltersOf(latest.settings()))
-                    .map(Candidate::service);
-        }
-
-        private static boolean isProtected(Labelled application) {
-            return application.settings().filters().stream().anyMatch(ApplicationSettings::outlastsItsApplication);
-        }
-
-        /**
-         * Returns whether the service that owns this application still has a container. Stopped and mislabelled
-         * containers count.
-         */
-        boolean hasContainerOfOwner() {
-            return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
-                    .anyMatch(entry -> entry.labels.service().equals(owner));
-        }
-    }
+    private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparing(
+                    (Entry entry) -> entry.container.created())
+            .thenComparing(entry -> entry.container.name());
 
     private final DockerConfig config;
     private final TraefikConfirmation confirmation;
     private final TraefikDefinitions middlewares = new TraefikDefinitions();
     private final Map<String, Entry> entries = new HashMap<>();
-    private final Map<String, Known> applications = new TreeMap<>();
+    private final List<Deleted> deleted = new ArrayList<>();
+
+    /** The applications that had a ready container in the last result. */
+    private Set<String> ready = Set.of();
+
+    /** When each application lost its last ready container, if that was less than {@link #REPLACEMENT} ago. */
+    private final Map<String, Instant> interruptions = new HashMap<>();
 
     ContainerTable(DockerConfig config, TraefikConfirmation confirmation) {
         this.config = config;
@@ -275,7 +180,6 @@ final class ContainerTable {
         entry.container = container;
         entry.outdated = false;
         if (isNew
-                || (entry.routers != null && before.state() != container.state())
                 || !before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
                 || !before.exposedUdp().equals(container.exposedUdp())
@@ -314,10 +218,10 @@ final class ContainerTable {
         }
     }
 
-    void remove(String id) {
+    void remove(String id, Instant now) {
         Entry removed = entries.remove(id);
-        if (removed != null) {
-            followRouters(removed.routers, null);
+        if (removed != null && !checked(removed).applications().isEmpty()) {
+            deleted.add(new Deleted(removed.container, removed.labels, now));
         }
         if (middlewares.remove(id)) {
             followMiddlewares();
@@ -326,72 +230,37 @@ final class ContainerTable {
 
     private void readLabels(Entry entry) {
         entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
-        var alone = new TraefikNeighbours(entry.shared, List.of(), Set.of());
-        ContainerLabels labels = InheritedLabels.read(entry.container, entry.image, config, alone);
-        Neighbour before = entry.routers;
-        entry.routers = Neighbour.of(InheritedLabels.own(entry.container, entry.image), labels, config, alone)
-                .orElse(null);
-        setLabels(entry, entry.routers == null ? labels : readAmongNeighbours(entry, entry.routers));
-        followRouters(before, entry.routers);
+        entry.labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
     }
 
-    private ContainerLabels readAmongNeighbours(Entry entry, Neighbour own) {
-        List<Neighbour> neighbours = entries.values().stream()
-                .flatMap(other -> Stream.ofNullable(other.routers))
-                .filter(other -> other.affects(own))
-                .sorted(Comparator.comparing(
-                                (Neighbour other) -> other.container().created())
-                        .thenComparing(other -> other.container().name()))
-                .toList();
-        ContainerLabels labels = readAmong(entry, neighbours, Set.of());
-        if (!own.valid() || !labels.hasInvalidLabel()) {
+    /** Returns a container's labels, refused if Traefik would route their requests differently. */
+    private ContainerLabels checkedForConflicts(Entry entry) {
+        if (entry.labels.routers().isEmpty() || entry.labels.applications().isEmpty()) {
+            return entry.labels;
+        }
+        return entries.values().stream()
+                .filter(other -> other.container.state() == State.RUNNING
+                        && other.image.failure().isEmpty())
+                .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
+                .min(Comparator.naturalOrder())
+                .map(reason -> entry.labels.refused(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(
+                        QuotedText.printable(entry.container.name()), reason)))
+                .orElse(entry.labels);
+    }
+
+    /** Returns a container's labels, refused if they have a conflict or still need the operator's confirmation. */
+    private ContainerLabels checked(Entry entry) {
+        ContainerLabels labels = checkedForConflicts(entry);
+        if (!isUnconfirmed(entry) || labels.applications().isEmpty()) {
             return labels;
         }
-        // The neighbours' filters do not fit. Block their prefixes, then restore as many as possible, oldest first.
-        List<String> services =
-                neighbours.stream().map(Neighbour::service).distinct().toList();
-        Set<String> blocked = new HashSet<>(services);
-        labels = readAmong(entry, neighbours, blocked);
-        if (labels.hasInvalidLabel()) {
-            return labels.refused(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                    QuotedText.printable(entry.container.name()),
-                    "it would receive requests that other containers protect, and their prefixes cannot be blocked;"
-                            + " simplify the rules of " + QuotedText.line(String.join(", ", services))));
-        }
-        for (String service : services) {
-            blocked.remove(service);
-            if (readAmong(entry, neighbours, blocked).hasInvalidLabel()) {
-                blocked.add(service);
-            }
-        }
-        return readAmong(entry, neighbours, blocked);
+        String routes = labels.applications().stream().map(Labelled::exposure).collect(Collectors.joining(" and "));
+        return labels.refused(
+                AgentProblem.CONTAINER_UNCONFIRMED.of(QuotedText.printable(entry.container.name()), routes));
     }
 
-    private ContainerLabels readAmong(Entry entry, List<Neighbour> neighbours, Set<String> blocked) {
-        return InheritedLabels.read(
-                entry.container, entry.image, config, new TraefikNeighbours(entry.shared, neighbours, blocked));
-    }
-
-    /** Updates the containers that are affected by a change to another container's Traefik routers. */
-    private void followRouters(@Nullable Neighbour before, @Nullable Neighbour after) {
-        for (Entry entry : entries.values()) {
-            Neighbour own = entry.routers;
-            if (own != null && ((before != null && before.affects(own)) || (after != null && after.affects(own)))) {
-                setLabels(entry, readAmongNeighbours(entry, own));
-            }
-        }
-    }
-
-    private void setLabels(Entry entry, ContainerLabels labels) {
-        boolean allowed =
-                labels.kind() == Translation.Kind.OTHER || config.traefikConfirmed() || confirmation.isGiven();
-        entry.unconfirmed = allowed
-                ? List.of()
-                : labels.applications().stream().map(Labelled::exposure).toList();
-        entry.labels = entry.unconfirmed.isEmpty()
-                ? labels
-                : labels.refused(AgentProblem.CONTAINER_UNCONFIRMED.of(
-                        QuotedText.printable(entry.container.name()), String.join(" and ", entry.unconfirmed)));
+    private boolean isUnconfirmed(Entry entry) {
+        return entry.labels.fromTraefik() && !config.traefikConfirmed() && !confirmation.isGiven();
     }
 
     private void followMiddlewares() {
@@ -402,56 +271,30 @@ final class ContainerTable {
         }
     }
 
-    /** Admits the containers that were waiting for the operator's confirmation. */
-    void confirmed() {
-        entries.values().stream().filter(entry -> !entry.unconfirmed.isEmpty()).forEach(this::readLabels);
-    }
-
-    /** Describes the routes that wait for the operator's confirmation, one line for each application. */
-    List<String> unconfirmedRoutes() {
-        Set<String> lines = new TreeSet<>();
-        for (Entry entry : entries.values()) {
-            for (String routes : entry.unconfirmed) {
-                lines.add(QuotedText.printable(entry.labels.service()) + ": " + routes);
-            }
-        }
-        return List.copyOf(lines);
-    }
-
     /**
-     * Returns the {@link #unconfirmedRoutes}, followed by notes on the requests that will not reach the same container
-     * as in Traefik. The list is empty if there is nothing to confirm.
+     * Describes the routes that wait for the operator's confirmation, one line for each application, followed by notes
+     * on the differences from Traefik. The list is empty if there is nothing to confirm.
      */
     List<String> confirmationLines() {
-        List<String> routes = unconfirmedRoutes();
-        if (routes.isEmpty()) {
-            return routes;
+        Set<String> routes = new TreeSet<>();
+        Set<String> notes = new TreeSet<>();
+        for (Entry entry : entries.values().stream().filter(this::isUnconfirmed).toList()) {
+            String service = QuotedText.printable(entry.labels.service());
+            List<Labelled> applications = checkedForConflicts(entry).applications();
+            if (applications.isEmpty()) {
+                notes.add("Note: " + service
+                        + " is not served, so its requests fail or reach another container; see 'scrimp status'");
+            }
+            for (Labelled application : applications) {
+                routes.add(service + ": " + application.exposure());
+                if (!application.config().application().paths().contains("/")) {
+                    notes.add("Note: unlike in Traefik, a prefix matches whole segments, so /api does not get /api2");
+                }
+            }
         }
-        Stream<String> notes = entries.values().stream()
-                .flatMap(this::differencesFromTraefik)
-                .distinct()
-                .sorted();
-        return Stream.concat(routes.stream(), notes).toList();
-    }
-
-    private Stream<String> differencesFromTraefik(Entry entry) {
-        String service = QuotedText.printable(entry.labels.service());
-        if (entry.labels.kind() == Translation.Kind.TRAEFIK && entry.unconfirmed.isEmpty()) {
-            return Stream.of("Note: " + service
-                    + " is not served, so its requests fail or reach another container; see 'scrimp status'");
-        }
-        Neighbour own = entry.routers;
-        if (own == null) {
-            return Stream.empty();
-        }
-        return entries.values().stream()
-                .filter(other -> !other.unconfirmed.isEmpty())
-                .flatMap(other -> Stream.ofNullable(other.routers))
-                .filter(own::affects)
-                .flatMap(other -> own.requestsLostTo(other).stream()
-                        .map(pattern -> "Note: Traefik sends all of " + QuotedText.printable(pattern) + " to " + service
-                                + ", but paths that continue without a slash can now reach "
-                                + QuotedText.printable(other.service())));
+        return routes.isEmpty()
+                ? List.of()
+                : Stream.concat(routes.stream(), notes.stream()).toList();
     }
 
     /**
@@ -487,7 +330,7 @@ final class ContainerTable {
                             entry.container,
                             one.config().application().applicationPort(),
                             !one.config().application().protocol().usesTcp()))
-                    .filter(port -> entry.isUp() && !entry.ways.containsKey(port.number()))
+                    .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.ways.containsKey(port.number()))
                     .forEach(ports::add);
         }
         return ports;
@@ -514,81 +357,77 @@ final class ContainerTable {
      * @param connected whether the engine is responding. If it is not, no application is treated as removed
      */
     Result result(Instant now, boolean connected) {
-        limitTimersTo(now);
-        for (Known known : applications.values()) {
-            known.lastSeen = known.entries.isEmpty() && known.candidates.isEmpty() && connected ? known.lastSeen : now;
-            known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
-            known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
-            if (known.ownerWasReady && known.ownerReady.isBefore(now.minus(TICK))) {
-                // Update the time at which the service was last known to be ready. We notice any change within a second
-                // (TICK), so the service was still ready a second ago.
-                known.ownerReady = now.minus(TICK);
-            }
-            known.ownerWasReady = false;
-            known.candidates = new ArrayList<>();
-            known.entries = new ArrayList<>();
-            known.endpoints = new ArrayList<>();
-        }
+        advanceTimers(now, connected);
+        Map<Entry, ContainerLabels> present = new LinkedHashMap<>();
+        entries.values().stream().sorted(OLDEST_FIRST).forEach(entry -> present.put(entry, checked(entry)));
+        followReadiness(present, now);
+
+        List<ApplicationDefinition> definitions = new ArrayList<>();
         List<Problem> problems = new ArrayList<>();
-        List<Entry> oldestFirst = new ArrayList<>(entries.values());
-        oldestFirst.sort(Comparator.comparing((Entry entry) -> entry.container.created())
-                .thenComparing(entry -> entry.container.name()));
-        for (Entry entry : oldestFirst) {
+        Map<String, List<Entry>> byApplication = new TreeMap<>();
+        for (Deleted gone : deleted) {
+            for (Labelled application : gone.labels().applications()) {
+                definitions.add(withOrigin(
+                        definition(gone.container(), application, Optional.empty()), gone.container(), gone.labels()));
+            }
+        }
+        present.forEach((entry, labels) -> {
+            problems.addAll(labels.problems());
+            if (!labels.problems().isEmpty()) {
+                labels.closed().forEach(routes -> definitions.add(withOrigin(routes, entry.container, labels)));
+            }
+            for (Labelled application : labels.applications()) {
+                String name = application.config().name();
+                definitions.add(withOrigin(
+                        definition(entry.container, application, entry.wayTo(application)), entry.container, labels));
+                trouble(entry, name, application.config(), now).ifPresent(problems::add);
+                byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
+            }
+        });
+        Collections.reverse(definitions);
+
+        Map<String, List<String>> containers = new HashMap<>();
+        byApplication.forEach((name, replicas) -> {
+            boolean sleeps = replicas.stream().anyMatch(Entry::maySleep);
+            if (!sleeps) {
+                stopped(name, replicas, now).ifPresent(problems::add);
+            }
+            containers.put(
+                    name,
+                    replicas.stream()
+                            .filter(entry -> entry.maySleep() == sleeps)
+                            .map(entry -> entry.container.id())
+                            .toList());
+        });
+        return new Result(definitions, problems.stream().distinct().toList(), containers);
+    }
+
+    /** Ends the timers that have expired. A timer that began in the future restarts, because the clock was set back. */
+    private void advanceTimers(Instant now, boolean connected) {
+        for (Entry entry : entries.values()) {
+            entry.since = earlier(entry.since, now);
+            entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
             if (entry.signalled != null && !now.isBefore(entry.signalled.plus(SIGNAL_IGNORED))) {
                 entry.signalled = null;
                 entry.forgetWays();
             }
-            problems.addAll(entry.labels.problems());
-            for (Labelled application : entry.labels.applications()) {
-                String name = add(entry, application, now);
-                trouble(entry, name, application.config(), now).ifPresent(problems::add);
-            }
+            deleted.removeIf(gone -> gone.labels().service().equals(entry.labels.service()));
         }
-        List<ApplicationDefinition> announced = new ArrayList<>();
-        applications.forEach((name, known) -> admit(name, known, now, problems));
-        oldestFirst.stream()
-                .filter(entry -> !entry.labels.problems().isEmpty())
-                .forEach(entry -> entry.labels.closed().forEach(routes -> announced.add(close(entry, routes))));
-        applications
-                .values()
-                .removeIf(known -> known.entries.isEmpty()
-                        && known.candidates.isEmpty()
-                        && !now.isBefore(known.lastSeen.plus(REPLACEMENT)));
-        Map<String, List<String>> containers = new HashMap<>();
-        applications.forEach((name, known) -> {
-            announced.addAll(known.endpoints);
-            if (known.endpoints.isEmpty()) {
-                unclaimed(withoutEndpoint(name, known, now)).ifPresent(announced::add);
-            }
-            boolean sleeps = known.entries.stream().anyMatch(Entry::maySleep);
-            if (known.endpoints.isEmpty() && !sleeps) {
-                stopped(name, known, now).ifPresent(problems::add);
-            }
-            containers.put(
-                    name,
-                    known.entries.stream()
-                            .filter(entry -> entry.labels.problems().isEmpty() && entry.maySleep() == sleeps)
-                            .map(entry -> entry.container.id())
-                            .distinct()
-                            .toList());
-        });
-        return new Result(announced, problems.stream().distinct().toList(), containers);
+        deleted.replaceAll(
+                gone -> new Deleted(gone.container(), gone.labels(), connected ? earlier(gone.since(), now) : now));
+        deleted.removeIf(gone -> !now.isBefore(gone.since().plus(REPLACEMENT)));
+        interruptions.replaceAll((name, since) -> earlier(since, now));
+        interruptions.values().removeIf(since -> !now.isBefore(since.plus(REPLACEMENT)));
     }
 
-    /**
-     * Restarts the timers that began in the future, because the clock has been set back. {@code ownerReady} is not a
-     * timer: lowering it could make an old container look like an intended replacement.
-     */
-    private void limitTimersTo(Instant now) {
-        for (Entry entry : entries.values()) {
-            entry.since = earlier(entry.since, now);
-            entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
-        }
-        for (Known known : applications.values()) {
-            known.lastSeen = earlier(known.lastSeen, now);
-            known.lastReady = earlier(known.lastReady, now);
-            known.ownerSeen = earlier(known.ownerSeen, now);
-        }
+    private void followReadiness(Map<Entry, ContainerLabels> present, Instant now) {
+        Set<String> next = new HashSet<>();
+        present.forEach((entry, labels) -> labels.applications().stream()
+                .filter(application -> entry.wayTo(application).isPresent())
+                .forEach(application -> next.add(application.config().name())));
+        ready.forEach(name -> interruptions.put(name, now));
+        interruptions.keySet().removeAll(next);
+        ready = next;
     }
 
     private static Instant earlier(Instant one, Instant other) {
@@ -602,229 +441,37 @@ final class ContainerTable {
                 return true;
             }
         }
-        for (Known known : applications.values()) {
-            if (newestOf(known.owner, known).isEmpty()
-                    || (known.endpoints.isEmpty() && now.isBefore(known.lastReady.plus(REPLACEMENT)))) {
-                return true;
-            }
-        }
-        return !unreached().isEmpty();
+        return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
     }
 
-    /** Registers a container as a potential endpoint of an application, and returns the application's name. */
-    private String add(Entry entry, Labelled application, Instant now) {
-        String name = nameFor(entry, application.config());
-        Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
-        if (known.owner == null || entry.labels.service().equals(known.owner)) {
-            known.owner = entry.labels.service();
-            known.joins = entry.labels.joins();
+    private ApplicationDefinition definition(Container container, Labelled application, Optional<Way> found) {
+        NamedEndpoint endpoint = NamedEndpoint.of(
+                        ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null)
+                .withCreated(container.created());
+        if (found.isEmpty()) {
+            boolean beingReplaced =
+                    interruptions.containsKey(application.config().name());
+            return (beingReplaced ? application.replaced() : application.config()).at(Application.NO_PORT, endpoint);
         }
-        known.candidates.add(new Candidate(entry, application));
-        return name;
-    }
-
-    /**
-     * Decides which candidate containers may serve an application. Each accepted container gets an endpoint once it is
-     * ready.
-     */
-    private static void admit(String name, Known known, Instant now, List<Problem> problems) {
-        if (known.candidates.isEmpty()) {
-            return;
-        }
-        if (newestOf(known.owner, known).isEmpty() && !now.isBefore(known.ownerSeen.plus(REPLACEMENT))) {
-            known.candidates.stream()
-                    .filter(known::mayBeReplacedBy)
-                    .findFirst()
-                    .ifPresent(heir -> known.owner = heir.service());
-        }
-        newestOf(known.owner, known).ifPresent(newest -> {
-            known.latest = newest.application();
-            known.ownerCreated = newest.entry().container.created();
-            known.ownerWasReady = newest.way().isPresent();
-            known.ownerReady = known.ownerWasReady && now.isAfter(known.ownerReady) ? now : known.ownerReady;
-        });
-        if (known.standIn == null) {
-            known.standIn = earlierStandIn(known).orElse(null);
-        }
-        String serving = servingService(known);
-        if (!Objects.equals(serving, known.owner)) {
-            known.standIn = newestOf(serving, known).orElse(null);
-        }
-        Labelled inForce = newestOf(serving, known).map(Candidate::application).orElse(known.latest);
-        for (Candidate candidate : known.candidates) {
-            Labelled application = candidate.application();
-            boolean sameFilters = application.settings().hasFiltersOf(inForce.settings());
-            if (candidate.service().equals(serving)
-                    || (sameFilters
-                            && application
-                                    .config()
-                                    .application()
-                                    .hasRoutesOf(inForce.config().application()))) {
-                known.entries.add(candidate.entry());
-                // Insert at the front, so that the newest container ends up first. An application takes its settings
-                // from its first endpoint.
-                candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
-            } else if (candidate.entry().isUp()) {
-                boolean tooOld = !known.mayBeReplacedBy(candidate)
-                        || (candidate.service().equals(known.owner)
-                                && known.newerProtection().isPresent());
-                AgentProblem code = tooOld ? AgentProblem.CONTAINER_OUTDATED : AgentProblem.CONTAINER_CONFLICT;
-                problems.add(code.of(
-                        QuotedText.printable(candidate.entry().container.name()),
-                        name,
-                        QuotedText.printable(String.valueOf(serving)),
-                        sameFilters ? "domains or paths" : "filters"));
-            }
-        }
-    }
-
-    /**
-     * Guesses whether another service's container was filling in for this application before our process started. We
-     * assume so if that container has been running longer than the application's own.
-     */
-    private static Optional<Candidate> earlierStandIn(Known known) {
-        return newestOf(known.owner, known)
-                .flatMap(owner -> known.candidates.stream()
-                        .filter(other -> !other.service().equals(known.owner)
-                                && other.way().isPresent())
-                        .filter(other -> other.entry()
-                                .container
-                                .started()
-                                .isBefore(owner.entry().container.started()))
-                        .reduce((older, newer) -> newer));
-    }
-
-    /**
-     * Returns the Compose service or standalone container that should get the application's requests. Normally, this is
-     * the one that defines the application. During an outage, another one with the same routes may take over.
-     */
-    private static @Nullable String servingService(Known known) {
-        ApplicationDefinition wanted = known.latest.config();
-        List<String> ready = known.candidates.stream()
-                .filter(candidate -> candidate.way().isPresent())
-                .filter(candidate -> candidate.service().equals(known.owner)
-                        || (covers(candidate.application().config().application(), wanted.application())
-                                && known.mayBeReplacedBy(candidate)))
-                .map(Candidate::service)
-                .toList();
-        Optional<String> newer = known.newerProtection().filter(ready::contains);
-        if (newer.isPresent()) {
-            return newer.get();
-        }
-        return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()
-                ? known.owner
-                : ready.get(0);
-    }
-
-    private static boolean covers(Application one, Application other) {
-        return Objects.equals(one.listenPort(), other.listenPort())
-                && one.domains().containsAll(other.domains())
-                && one.paths().containsAll(other.paths());
-    }
-
-    /** Returns the newest container of {@code service}, preferring ready containers. */
-    private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
-        return known.candidates.stream()
-                .filter(candidate -> candidate.service().equals(service))
-                .reduce((older, newer) -> older.way().isPresent() && newer.way().isEmpty() ? older : newer);
-    }
-
-    private static ApplicationDefinition endpoint(String name, Candidate candidate, Way way) {
+        Way way = found.get();
         String host = way.plain() ? null : way.address().getAddress().getHostAddress();
-        Container container = candidate.entry().container;
-        NamedEndpoint endpoint = endpoint(container.name(), container.created()).at(host, way.network());
-        return candidate.application().config().withName(name).at(way.address().getPort(), endpoint);
+        return application.config().at(way.address().getPort(), endpoint.at(host, way.network()));
     }
 
-    /**
-     * Returns the name of the application that a container belongs to. This is normally the name in {@code config}.
-     * However, a standalone container joins an existing application of standalone containers if their routes are the
-     * same. This lets a container named {@code blog-2} replace one named {@code blog-1}.
-     */
-    private String nameFor(Entry entry, ApplicationDefinition config) {
-        return applications.entrySet().stream()
-                .filter(other -> entry.labels.joins()
-                        && other.getValue().joins
-                        && other.getValue().latest.config().application().hasRoutesOf(config.application()))
-                .map(Map.Entry::getKey)
-                .findFirst()
-                .orElse(config.name());
-    }
-
-    /**
-     * Handles a container with an invalid label. Simply dropping its routes could send their requests to an unrelated
-     * application, so the routes are kept but blocked.
-     *
-     * @return a definition with the routes that the load balancers must block
-     */
-    private ApplicationDefinition close(Entry entry, ApplicationDefinition routes) {
-        String name = nameFor(entry, routes);
-        Known known = applications.get(name);
-        if (known != null) {
-            known.entries.add(entry);
-        }
-        return routes.withName(name);
-    }
-
-    /**
-     * Returns a copy of a stopped application without the routes that a running application now serves. A stopped
-     * application normally keeps its routes, but must not block a replacement.
-     *
-     * @param idle an application that has no ready container
-     * @return the copy, or empty if it would have no routes left
-     */
-    private Optional<ApplicationDefinition> unclaimed(ApplicationDefinition idle) {
-        Application left = idle.application();
-        for (Application other : applications.values().stream()
-                .flatMap(known -> known.endpoints.stream().limit(1))
-                .map(ApplicationDefinition::application)
-                .toList()) {
-            if (!Objects.equals(other.listenPort(), left.listenPort())
-                    || other.protocol().usesTcp() != left.protocol().usesTcp()
-                    || other.domains().isEmpty() != left.domains().isEmpty()) {
-                continue;
-            }
-            List<String> domains = without(left.domains(), other.domains());
-            List<String> paths = without(left.paths(), other.paths());
-            if (domains.isEmpty() && paths.isEmpty()) {
-                return Optional.empty();
-            } else if (domains.isEmpty()) {
-                left = left.withPaths(paths);
-            } else if (paths.isEmpty()) {
-                left = left.withDomains(domains);
-            }
-        }
-        return Optional.of(idle.withApplication(left));
-    }
-
-    private static List<String> without(List<String> all, List<String> taken) {
-        return all.stream().filter(one -> !taken.contains(one)).toList();
-    }
-
-    private static ApplicationDefinition withoutEndpoint(String name, Known known, Instant now) {
-        boolean replaced = now.isBefore(known.lastReady.plus(REPLACEMENT));
-        return (replaced ? known.latest.replaced() : known.latest.config())
-                .withName(name)
-                .at(Application.NO_PORT, endpoint(name, known.ownerCreated));
-    }
-
-    /**
-     * Creates an endpoint that carries its container's creation time. Containers of the same application may declare
-     * different access filters. Load balancers compare the creation times so that an older container cannot override a
-     * newer one.
-     */
-    private static NamedEndpoint endpoint(String name, Instant created) {
-        return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null)
-                .withCreated(created);
+    private static ApplicationDefinition withOrigin(
+            ApplicationDefinition definition, Container container, ContainerLabels labels) {
+        var origin = new Origin(
+                Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
+        return definition.withApplication(definition.application().withOrigin(origin));
     }
 
     /**
      * Returns a problem if all of an application's containers are stopped. A brief stop is ignored, since it may be a
      * restart. The problem names the newest container.
      */
-    private static Optional<Problem> stopped(String name, Known known, Instant now) {
+    private static Optional<Problem> stopped(String name, List<Entry> replicas, Instant now) {
         Entry newest = null;
-        for (Entry entry : known.entries) {
+        for (Entry entry : replicas) {
             if (entry.container.state() != State.STOPPED || now.isBefore(entry.since.plus(SILENT))) {
                 return Optional.empty();
             }

@@ -129,8 +129,8 @@ public final class ContainerWatcher implements AutoCloseable {
     private boolean listed;
 
     /**
-     * Whether the initial inspection of all containers has finished. Nothing is published until then. Otherwise, timing
-     * would decide which container wins a name conflict.
+     * Whether the initial inspection of all containers has finished. Nothing is published until then. Otherwise, the
+     * remaining containers would appear to be deleted.
      */
     private boolean surveyed;
 
@@ -202,10 +202,7 @@ public final class ContainerWatcher implements AutoCloseable {
     /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
     public void confirm() throws IOException {
         confirmation.confirm();
-        worker.execute(() -> {
-            table.confirmed();
-            update();
-        });
+        worker.execute(this::update);
     }
 
     /** Returns true while Docker or Podman cannot be reached. The list of containers may then be out of date. */
@@ -467,12 +464,11 @@ public final class ContainerWatcher implements AutoCloseable {
      */
     private CompletableFuture<Image> imageOf(Container container) {
         boolean definesMiddlewares = config.readsTraefik()
-                && !new TraefikLabels(container).all("middlewares").isEmpty();
+                && !new TraefikLabels(container).definedMiddlewares().isEmpty();
         if (config.trustImages()
                 || container.image().isEmpty()
                 || (!definesMiddlewares
-                        && ContainerLabels.read(container, config, TraefikNeighbours.NONE)
-                                .isEmpty())) {
+                        && ContainerLabels.read(container, config, Map.of()).isEmpty())) {
             return CompletableFuture.completedFuture(Image.NONE);
         }
         return table.imageOf(container)
@@ -490,7 +486,7 @@ public final class ContainerWatcher implements AutoCloseable {
         if (failure != null) {
             undescribed.put(id, reason(failure));
         } else if (description.isEmpty()) {
-            table.remove(id);
+            table.remove(id, Instant.now());
         } else if (current) {
             table.put(description.get().container(), description.get().image(), Instant.now());
         }

@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -40,9 +41,10 @@ final class InheritedLabels {
 
     private InheritedLabels() {}
 
-    static ContainerLabels read(Container container, Image image, DockerConfig config, TraefikNeighbours neighbours) {
+    static ContainerLabels read(
+            Container container, Image image, DockerConfig config, Map<String, List<Definition>> shared) {
         String name = QuotedText.printable(container.name());
-        ContainerLabels all = ContainerLabels.read(container, config, neighbours);
+        ContainerLabels all = ContainerLabels.read(container, config, shared);
         if (image.failure().isPresent() && !all.isEmpty()) {
             // Without inspecting the image, we cannot tell the user's labels from the image's untrusted ones, so refuse
             // the container. If its URLs might be protected, block them so that no other application makes them public.
@@ -55,9 +57,9 @@ final class InheritedLabels {
         if (own.equals(container)) {
             return all;
         }
-        ContainerLabels read = ContainerLabels.read(own, config, neighbours).isEmpty()
+        ContainerLabels read = ContainerLabels.read(own, config, shared).isEmpty()
                 ? ContainerLabels.NONE
-                : ContainerLabels.read(keeping(container, image, HARMLESS), config, neighbours);
+                : ContainerLabels.read(keeping(container, image, HARMLESS), config, shared);
         if (read.applications().isEmpty()) {
             // If the needed labels were inherited from the image, explain that such labels are ignored. A "missing
             // label" error is confusing when the user can see the label on the container.
@@ -65,7 +67,7 @@ final class InheritedLabels {
                     ? read
                     : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
         }
-        ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), config, neighbours);
+        ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), config, shared);
         return inherited.problems().isEmpty() && protection(read).containsAll(protection(inherited))
                 ? read
                 : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(name));

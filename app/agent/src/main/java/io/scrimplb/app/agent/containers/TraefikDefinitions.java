@@ -25,7 +25,7 @@ final class TraefikDefinitions {
      * @param container the container without the labels that it inherits from an untrusted image
      */
     boolean put(Container container) {
-        Map<String, Map<String, String>> middlewares = new TraefikLabels(container).all("middlewares");
+        Map<String, Map<String, String>> middlewares = new TraefikLabels(container).definedMiddlewares();
         if (middlewares.isEmpty()) {
             return remove(container.id());
         }

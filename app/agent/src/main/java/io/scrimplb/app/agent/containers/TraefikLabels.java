@@ -5,6 +5,7 @@ import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -70,7 +71,29 @@ final class TraefikLabels {
             Pattern.compile("(?i)HostRegexp\\([`\"](\\{\\w+:)?\\^?\\.[+*]\\$?}?[`\"]\\)");
 
     /** The number of the first translated filter. The container's own {@code scrimp.filters.N} come before it. */
-    private static final int FIRST_FILTER = 9000;
+    static final int FIRST_FILTER = 9000;
+
+    /** The kinds of middleware that are known not to restrict access. */
+    private static final Set<String> OPEN_MIDDLEWARES = Set.of(
+            "buffering",
+            "circuitbreaker",
+            "compress",
+            "contenttype",
+            "errors",
+            "headers",
+            "redirectscheme",
+            "retry",
+            "stripprefix");
+
+    /** Finds the parts of a rule that exclude requests by something other than their host or path. */
+    private static final Pattern RESTRICTING_RULE =
+            Pattern.compile("(?i)!|\\b(ClientIP|Header|Method|Query)\\w*\\s*\\(");
+
+    /** Matches the restricting labels of TCP routers and of Traefik 1. */
+    private static final Pattern RESTRICTING_LABEL = Pattern.compile(
+            "traefik\\.(tcp\\.routers\\.[^.]+\\.(middlewares|tls\\.options)|([^.]+\\.)?frontend\\.(auth|whitelist).*)");
+
+    private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp)\\.routers\\.[^.]+\\.(.+)");
 
     record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
         /** Returns Traefik's priority, which by default is the length of the rule. */
@@ -99,10 +122,6 @@ final class TraefikLabels {
             return sameScheme && !onlyRedirects() && priority() > other.priority();
         }
 
-        Router withRoutes(Set<String> domains, Set<String> paths) {
-            return new Router(name, keys, new TraefikRule(domains, paths), middlewares);
-        }
-
         boolean onlyRedirects() {
             return middlewares.redirects() && !usesTls(keys);
         }
@@ -119,6 +138,7 @@ final class TraefikLabels {
 
     private final Container container;
     private final boolean optsIn;
+    private final boolean disabled;
 
     /**
      * The label values. The label {@code traefik.http.KIND.NAME.KEY} is stored under KIND, then NAME, then KEY, all in
@@ -148,9 +168,8 @@ final class TraefikLabels {
         labels.keySet().removeIf(label -> !label.startsWith(PREFIX) || label.startsWith("traefik.docker."));
         String enable = labels.remove("traefik.enable");
         this.optsIn = enable != null && TraefikOptions.isTrue(enable);
-        if (enable == null || optsIn) {
-            labels.forEach(this::store);
-        }
+        this.disabled = enable != null && !optsIn;
+        labels.forEach(this::store);
     }
 
     private void store(String label, String value) {
@@ -168,6 +187,58 @@ final class TraefikLabels {
         }
     }
 
+    /** Returns the options of the middlewares that the container defines for others, by name. */
+    Map<String, Map<String, String>> definedMiddlewares() {
+        return disabled ? Map.of() : all("middlewares");
+    }
+
+    /**
+     * Returns the name of a label that may restrict access to the container, even if {@code traefik.enable} is false.
+     *
+     * @param shared the definitions that other containers have for the {@link #usedMiddlewares}
+     */
+    Optional<String> restriction(DockerConfig config, Map<String, List<Definition>> shared) {
+        return container.labels().entrySet().stream()
+                .filter(label -> restricts(
+                        label.getKey().toLowerCase(Locale.ROOT),
+                        label.getValue().strip(),
+                        config,
+                        shared))
+                .map(Map.Entry::getKey)
+                .findFirst();
+    }
+
+    private boolean restricts(String label, String value, DockerConfig config, Map<String, List<Definition>> shared) {
+        if (RESTRICTING_LABEL.matcher(label).matches()) {
+            return true;
+        }
+        Matcher router = ROUTER_KEY.matcher(label);
+        if (!router.matches() || value.isEmpty()) {
+            return false;
+        }
+        return switch (router.group(2).replaceFirst("\\[[0-9]+]$", "")) {
+            case "middlewares" ->
+                !names(value).stream()
+                        .allMatch(name -> isOpen(definitions(name, shared.getOrDefault(name, List.of()))));
+            case "entrypoints" ->
+                router.group(1).equals("http") && Collections.disjoint(publicEntryPoints(config), names(value));
+            case "rule" -> RESTRICTING_RULE.matcher(value).find();
+            case "tls.options" -> !value.equals("default");
+            default -> false;
+        };
+    }
+
+    private static boolean isOpen(List<Definition> middleware) {
+        return !middleware.isEmpty()
+                && middleware.stream()
+                        .flatMap(definition -> definition.options().keySet().stream())
+                        .allMatch(option -> OPEN_MIDDLEWARES.contains(option.split("\\.", -1)[0]));
+    }
+
+    private static Collection<String> publicEntryPoints(DockerConfig config) {
+        return config.entrypoints().isEmpty() ? PUBLIC_ENTRY_POINTS : names(String.join(",", config.entrypoints()));
+    }
+
     List<String> usedMiddlewares() {
         return all("routers").values().stream()
                 .flatMap(router -> names(router.getOrDefault("middlewares", "")).stream())
@@ -179,7 +250,10 @@ final class TraefikLabels {
      *
      * @param application the name for the default domain
      */
-    Translation translate(DockerConfig config, String application, TraefikNeighbours neighbours) {
+    Translation translate(DockerConfig config, String application, Map<String, List<Definition>> shared) {
+        if (disabled) {
+            return Translation.NONE;
+        }
         Optional<String> defaultRule =
                 config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
         if (all("routers").isEmpty() && refusals.isEmpty()) {
@@ -193,7 +267,7 @@ final class TraefikLabels {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             if (!isPrivate(keys, config)) {
                 keys.forEach((key, value) -> check(name, key, value, config));
-                router(name, keys, neighbours.middlewares()).ifPresent(routers::add);
+                router(name, keys, shared).ifPresent(routers::add);
             }
         });
         if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
@@ -204,25 +278,10 @@ final class TraefikLabels {
         routers.removeIf(
                 router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
-        List<Router> remaining = routers.stream()
-                .flatMap(router -> neighbours.remainderOf(router).stream())
-                .toList();
-        for (Router router : remaining.isEmpty() ? routers : remaining) {
-            neighbours.winnerOver(router).ifPresent(winner -> refuseHidden(router, winner));
-        }
         if (routers.isEmpty() && refusals.isEmpty()) {
             refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
         }
-        if (!usedMiddlewares().isEmpty()) {
-            refusals.replaceAll(refusal -> refusal.contains(Translation.replacement("domains"))
-                    ? refusal + " (scrimp.domains turns off the container's middlewares, so replace them too)"
-                    : refusal);
-        }
-        if (!refusals.isEmpty()) {
-            // A refusal closes the routes, which must not block the container that Traefik prefers.
-            routers.removeIf(neighbours::replace);
-        }
-        return new Translation(applications(neighbours), refusals, Translation.Kind.TRAEFIK);
+        return new Translation(applications(), refusals);
     }
 
     /** Returns the routers that {@link #translate} has turned into routes. */
@@ -230,58 +289,43 @@ final class TraefikLabels {
         return routers;
     }
 
-    /** Returns the routers with a redirect to HTTPS that {@link #translate} has found. */
-    List<Router> redirects() {
-        return redirects;
-    }
-
     /** Merges routers that differ only in their domains into one application. */
-    private Map<String, Map<String, String>> applications(TraefikNeighbours neighbours) {
+    private Map<String, Map<String, String>> applications() {
         Map<Map<String, String>, Set<String>> domains = new LinkedHashMap<>();
         Map<Map<String, String>, String> names = new HashMap<>();
-        Map<String, Map<String, String>> onOtherHosts = new LinkedHashMap<>();
+
         Set<TraefikRule> served = new HashSet<>();
         // A Traefik site often has a second router with the same rule that redirects to HTTPS. Sort such routers last,
         // so that they are skipped as duplicates.
         routers.sort(Comparator.comparing(router -> router.middlewares().redirects()));
         for (Router router : routers) {
-            Optional<Router> remainder = refusals.isEmpty() ? neighbours.remainderOf(router) : Optional.of(router);
-            TraefikRule rule = remainder.orElse(router).rule();
+            TraefikRule rule = router.rule();
             if (served.add(router.rule()) || !router.middlewares().redirects()) {
                 Map<String, String> application = service(router.name(), router.keys());
                 application.put("paths", String.join(",", rule.paths()));
                 if (rule.domains().isEmpty()) {
                     application.put("domains", "[]");
                 }
-                if (redirectsTemporarily(router, neighbours)) {
+                if (redirectsTemporarily(router)) {
                     application.put("temporary-redirect", "true");
                 }
                 int number = FIRST_FILTER;
-                for (Map<String, String> filter : filters(router, neighbours)) {
+                for (Map<String, String> filter : filters(router)) {
                     String prefix = "filters." + number++ + ".";
                     filter.forEach((key, value) -> application.put(prefix + key, value));
                 }
-                Set<String> hosts = neighbours.hostsWonBy(router, routers);
-                if (!hosts.isEmpty() && remainder.isPresent()) {
-                    Map<String, String> copy = new HashMap<>(application);
-                    copy.put("domains", String.join(",", hosts));
-                    onOtherHosts.put(router.name() + ".hosts", copy);
-                }
                 names.putIfAbsent(application, router.name());
-                if (remainder.isPresent()) {
-                    domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
-                            .addAll(rule.domains());
-                }
+
+                domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
+                        .addAll(rule.domains());
             }
         }
         Map<String, Map<String, String>> applications = new LinkedHashMap<>();
         domains.forEach((application, hosts) -> {
             Map<String, String> whole = new HashMap<>(application);
             whole.putIfAbsent("domains", String.join(",", hosts));
-            // Hidden applications count too, so that the others keep their names.
             applications.put(names.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
         });
-        applications.putAll(onOtherHosts);
         return applications;
     }
 
@@ -289,9 +333,9 @@ final class TraefikLabels {
      * Returns whether Traefik redirects a router's HTTP requests temporarily. A router that no redirect matches follows
      * the container's other routers, so that they can remain one application.
      */
-    private boolean redirectsTemporarily(Router router, TraefikNeighbours neighbours) {
+    private boolean redirectsTemporarily(Router router) {
         return Stream.concat(Stream.of(router), routers.stream())
-                .flatMap(target -> Stream.concat(redirects.stream(), neighbours.redirects())
+                .flatMap(target -> redirects.stream()
                         .filter(redirect -> target.rule().hasRouteWithin(redirect.rule()))
                         .max(Comparator.comparing((Router redirect) -> !usesTls(redirect.keys()))
                                 .thenComparingLong(Router::priority))
@@ -306,7 +350,7 @@ final class TraefikLabels {
      * prefix {@code /admin} matches {@code /admin.php}, which our route does not. The protected application can also
      * lose its route, for example because another container has its name.
      */
-    private List<Map<String, String>> filters(Router router, TraefikNeighbours neighbours) {
+    private List<Map<String, String>> filters(Router router) {
         List<Map<String, String>> filters = new ArrayList<>(router.middlewares().protection());
         for (Router other : routers) {
             if (router.hasProtectionOf(other) || !other.mayWinOver(router)) {
@@ -324,7 +368,6 @@ final class TraefikLabels {
                 }
             }
         }
-        filters.addAll(neighbours.protectionWithin(router));
         List<Map<String, String>> own = router.middlewares().filters();
         filters.addAll(own.subList(router.middlewares().protection().size(), own.size()));
         return filters;
@@ -410,18 +453,14 @@ final class TraefikLabels {
                             Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
                     + " match the same requests but have different middlewares"
                     + Translation.replacement("filters.0.when"));
-        } else if (other.winsOver(router)
-                && router.rule().hasRouteWithin(other.rule())
-                && !service(router.name(), router.keys()).equals(service(other.name(), other.keys()))) {
-            refuseHidden(router, other.name());
+        } else if (!service(router.name(), router.keys()).equals(service(other.name(), other.keys()))
+                || (router.rule().domains().isEmpty()
+                        && other.hasProtectionOf(router)
+                        && !router.middlewares()
+                                .filters()
+                                .equals(other.middlewares().filters()))) {
+            TraefikConflicts.ofPriority(router, other, other.name()).ifPresent(refusals::add);
         }
-    }
-
-    private void refuseHidden(Router router, String winner) {
-        refusals.add("Traefik sends the requests of the router " + QuotedText.printable(router.name())
-                + " to the router " + QuotedText.printable(winner)
-                + ", which has a higher priority; remove the router or raise its priority"
-                + Translation.replacement("domains, with scrimp.paths"));
     }
 
     private static boolean usesTls(Map<String, String> router) {
@@ -438,7 +477,7 @@ final class TraefikLabels {
     private static boolean isPrivate(Map<String, String> router, DockerConfig config) {
         return !config.entrypoints().isEmpty()
                 && router.containsKey("entrypoints")
-                && Collections.disjoint(names(String.join(",", config.entrypoints())), entryPoints(router));
+                && Collections.disjoint(publicEntryPoints(config), entryPoints(router));
     }
 
     private void check(String router, String key, String value, DockerConfig config) {
@@ -492,7 +531,7 @@ final class TraefikLabels {
     }
 
     /** Returns the options of all {@code routers}, {@code services} or {@code middlewares}, by name. */
-    Map<String, Map<String, String>> all(String kind) {
+    private Map<String, Map<String, String>> all(String kind) {
         return parts.computeIfAbsent(kind, none -> new TreeMap<>());
     }
 

@@ -37,7 +37,7 @@ final class TraefikMiddlewares {
             Map.entry("stripprefix", "filters.0.rewrite.path"),
             Map.entry("stripprefixregex", "filters.0.rewrite.path"));
 
-    static final String FORWARD_PASSWORD = "auth.forward-password";
+    private static final String FORWARD_PASSWORD = "auth.forward-password";
     private static final String REALM = "auth.realm";
 
     private final Consumer<String> refusals;

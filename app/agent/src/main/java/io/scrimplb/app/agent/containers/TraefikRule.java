@@ -76,7 +76,7 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         }
         List<Map<String, String>> conditions = new ArrayList<>();
         for (String path : paths) {
-            if (outer.paths.stream().anyMatch(prefix -> (path + "/").startsWith(prefix.replaceFirst("/?$", "/")))) {
+            if (outer.covers(path)) {
                 Map<String, String> condition = new HashMap<>(
                         path.endsWith("/") ? Map.of("when.paths", path) : Map.of("when.exact-paths", path + "*"));
                 if (!hosts.isEmpty()) {
@@ -99,8 +99,16 @@ record TraefikRule(Set<String> domains, Set<String> paths) {
         return (other.domains.isEmpty() || sharesDomainWith(other)) && hasPathBelow(other);
     }
 
-    TraefikRule withDomain(String domain) {
-        return new TraefikRule(Set.of(domain), paths);
+    /** Returns the prefixes, such as {@code /admin}, for which {@code /admin2} is on a route of {@code outer}. */
+    Set<String> partialSegmentsWithin(TraefikRule outer) {
+        return paths.stream()
+                .filter(path ->
+                        overlaps(outer) && !path.endsWith("/") && !outer.paths.contains(path) && outer.covers(path))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private boolean covers(String path) {
+        return paths.stream().anyMatch(prefix -> (path + "/").startsWith(prefix.replaceFirst("/?$", "/")));
     }
 
     private boolean hasPathBelow(TraefikRule other) {

@@ -12,15 +12,9 @@ import java.util.Map;
  * @param refusals one message for each unsupported label. Such a label might be an access restriction, so the container
  *     is served only if this list is empty
  */
-record Translation(Map<String, Map<String, String>> applications, List<String> refusals, Kind kind) {
-    /** Determines whether the container needs a {@link TraefikConfirmation}. */
-    enum Kind {
-        TRAEFIK,
-        OTHER
-    }
-
+record Translation(Map<String, Map<String, String>> applications, List<String> refusals) {
     /** The result for a container with no labels to translate. */
-    static final Translation NONE = new Translation(Map.of(), List.of(), Kind.OTHER);
+    static final Translation NONE = new Translation(Map.of(), List.of());
 
     static String refusal(String label, String value) {
         return QuotedText.printable(label) + "=" + QuotedText.line(value) + " is not supported";

@@ -48,7 +48,16 @@ final class VirtualHostVariables {
         if (!verify.equals("off")) {
             refusals.add(Translation.refusal(VERIFY_CLIENT, verify));
         }
-        return new Translation(Map.of("", labels), refusals, Translation.Kind.OTHER);
+        return new Translation(Map.of("", labels), refusals);
+    }
+
+    /** Returns the name of a variable or label with which nginx-proxy restricts access to the container. */
+    static Optional<String> restriction(Container container) {
+        if (container.variables().getOrDefault("NETWORK_ACCESS", "").equals("internal")) {
+            return Optional.of("NETWORK_ACCESS");
+        }
+        return Optional.of(VERIFY_CLIENT)
+                .filter(label -> !container.labels().getOrDefault(label, "off").equals("off"));
     }
 
     /** Returns the labels equivalent to a variable, or empty if the variable is not supported. */

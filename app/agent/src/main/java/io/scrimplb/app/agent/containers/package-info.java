@@ -2,7 +2,7 @@
  * Turns Docker or Podman containers into applications.
  *
  * <p>{@link io.scrimplb.app.agent.containers.ContainerWatcher} watches the engine and probes ports. {@link
- * io.scrimplb.app.agent.containers.ContainerTable} decides what is announced, without I/O or a clock. {@link
+ * io.scrimplb.app.agent.containers.ContainerTable} turns containers into definitions, without I/O or a clock. {@link
  * io.scrimplb.app.agent.containers.ContainerLabels} parses the labels, and {@link
  * io.scrimplb.app.agent.containers.ContainerNetworks} finds the addresses at which a container can be reached.
  */

@@ -22,6 +22,9 @@ public interface ApplicationHost {
      */
     Map<String, List<ApplicationDefinition>> defined();
 
+    /** Returns where the application is defined, with one entry for each kind of source that has it. */
+    List<String> sourcesOf(String application);
+
     /** Returns whether the application's endpoints are containers. */
     boolean isInContainers(String application);
 

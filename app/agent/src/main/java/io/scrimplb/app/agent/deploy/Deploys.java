@@ -175,6 +175,11 @@ public final class Deploys implements Feature, MembershipEvents {
         if (defined == null) {
             throw DeployRefused.unknown("this machine has no application with that name");
         }
+        List<String> sources = host.sourcesOf(application);
+        if (sources.size() > 1) {
+            throw DeployRefused.because(application + " is defined by " + String.join(" and by ", sources)
+                    + "; keep only one of these definitions");
+        }
         if (!defined.get(0).application().protocol().usesTcp()) {
             throw DeployRefused.because(
                     application + " uses UDP, which 'scrimp deploy' does not support; restart the application yourself,"

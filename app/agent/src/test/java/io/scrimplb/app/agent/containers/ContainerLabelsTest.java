@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -30,7 +31,7 @@ final class ContainerLabelsTest {
     private static final String RULE = ROUTER + "rule=Host(`a.test`)";
 
     private static ContainerLabels read(ObjectNode json) {
-        return ContainerLabels.read(Container.of(json, VirtualHostVariables.NAMES), ALL, TraefikNeighbours.NONE);
+        return ContainerLabels.read(Container.of(json, VirtualHostVariables.NAMES), ALL, Map.of());
     }
 
     private static ContainerLabels read(String... labels) {
@@ -198,7 +199,7 @@ final class ContainerLabelsTest {
         json.withObject("/Config").putArray("Env").add("VIRTUAL_HOST=a.test").add("PASSWORD=secret");
         Container container = Container.of(json, VirtualHostVariables.NAMES);
 
-        assertThat(ContainerLabels.read(container, ScriptedEngine.reading(), TraefikNeighbours.NONE)
+        assertThat(ContainerLabels.read(container, ScriptedEngine.reading(), Map.of())
                         .applications())
                 .isEmpty();
         assertThat(container.toString()).doesNotContain("secret");

@@ -3,12 +3,12 @@ package io.scrimplb.app.agent.containers;
 import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.membership.Origin;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -17,9 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerTableTest {
     private static final String ADMIN = "scrimp.paths=/admin";
@@ -68,7 +65,7 @@ final class ContainerTableTest {
     void aDeletedContainerKeepsItsRoutesAndFiltersForAWhileAndRequestsWaitLonger() {
         run("admin", DOMAIN, ADMIN, ALLOW);
 
-        table.remove("admin");
+        table.remove("admin", now);
 
         assertThat(after(ContainerTable.REPLACEMENT.minusSeconds(1))).containsExactly("admin?");
         assertThat(applications().get(0).application().paths()).containsExactly("/admin");
@@ -80,7 +77,7 @@ final class ContainerTableTest {
     @Test
     void settingTheClockBackDoesNotKeepADeletedContainer() {
         run("admin", DOMAIN, ADMIN, ALLOW);
-        table.remove("admin");
+        table.remove("admin", now);
 
         assertThat(after(Duration.ofHours(-1))).containsExactly("admin?");
         assertThat(after(ContainerTable.REPLACEMENT)).isEmpty();
@@ -106,17 +103,6 @@ final class ContainerTableTest {
         after(ContainerTable.SLOW);
 
         assertThat(table.hasDeadlines(now)).isFalse();
-    }
-
-    @Test
-    void settingTheClockBackDoesNotLetAnOldUnprotectedContainerStandIn() {
-        run("vault", DOMAIN, ALLOW);
-        run("open", DOMAIN, "scrimp.name=vault");
-        assertThat(after(Duration.ofHours(-1))).containsExactly("vault/vault");
-
-        table.interrupted("vault");
-
-        assertThat(after(Duration.ZERO)).containsExactly("vault?");
     }
 
     @Test
@@ -147,7 +133,7 @@ final class ContainerTableTest {
     @Test
     void nothingIsRemovedWhileTheEngineIsAway() {
         run("admin", DOMAIN, ADMIN);
-        table.remove("admin");
+        table.remove("admin", now);
         connected = false;
 
         assertThat(after(Duration.ofDays(1))).containsExactly("admin?");
@@ -164,33 +150,10 @@ final class ContainerTableTest {
     @Test
     void aReplacementWithAWrongLabelIsNoRemoval() {
         run("old", DOMAIN, "scrimp.name=site", ALLOW);
-        table.remove("old");
+        table.remove("old", now);
         run("new", DOMAIN, "scrimp.name=site", "scrimp.weight=much");
 
-        assertThat(after(Duration.ofDays(1))).containsExactly("site closed", "site?");
-        assertThat(applications().get(1).application().options().settings()).contains("10.0.0.0/8");
-    }
-
-    @Test
-    void containersWithoutANameOrAServiceAreOneApplicationIfTheirRoutesAreTheSame() {
-        run("eager_bell", DOMAIN);
-        run("sad_curie", DOMAIN);
-        run("shop", "scrimp.domains=shop.test");
-        assertThat(after(Duration.ZERO)).containsExactly("eager_bell/sad_curie", "eager_bell/eager_bell", "shop/shop");
-
-        table.remove("eager_bell");
-
-        assertThat(after(Duration.ofDays(1))).containsExactly("eager_bell/sad_curie", "shop/shop");
-    }
-
-    @Test
-    void aStoppedContainerLeavesItsRouteToOneThatRuns() {
-        run("old", DOMAIN, "scrimp.name=old");
-        run("new", DOMAIN + ",b.test", "scrimp.name=new");
-
-        table.interrupted("old");
-
-        assertThat(after(Duration.ZERO)).containsExactly("new/new");
+        assertThat(after(Duration.ofDays(1))).containsExactly("site closed");
     }
 
     @Test
@@ -221,17 +184,8 @@ final class ContainerTableTest {
     @Test
     void aLabelLetsOnlyItsOwnContainerSleep() {
         run("bank", DOMAIN);
-        run("intruder", DOMAIN, "scrimp.sleep-after=1s");
+        run("intruder", DOMAIN, "scrimp.name=bank", "scrimp.sleep-after=1s");
         assertThat(table.result(now, true).containers().get("bank")).containsExactly("intruder");
-    }
-
-    @Test
-    void aStoppedContainerKeepsTheRoutesThatNoOtherOneServes() {
-        run("admin", DOMAIN + ",b.test", ADMIN, ALLOW);
-        run("other", "scrimp.domains=b.test", ADMIN);
-        table.interrupted("admin");
-        assertThat(after(Duration.ofDays(1))).containsExactly("admin?", "other/other");
-        assertThat(applications().get(0).application().domains()).containsExactly("a.test");
     }
 
     private static String[] service(String project, String service, String... labels) {
@@ -247,31 +201,6 @@ final class ContainerTableTest {
                 .toList();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"scrimp.name=vault", "scrimp.port=80"})
-    void anotherContainerWithOtherFiltersJoinsNeitherByNameNorByRoutes(String label) {
-        run("vault", DOMAIN, ALLOW, label);
-        run("intruder", DOMAIN, label, "scrimp.filters.0.rewrite.path=/admin");
-
-        assertThat(after(Duration.ofDays(1))).containsExactly("vault/vault");
-        assertThat(problems())
-                .singleElement()
-                .asString()
-                .contains("intruder is not served", "is already defined by vault", "different filters");
-    }
-
-    @Test
-    void aServiceKeepsItsApplicationWhenItIsRecreatedAfterARefusedOne() {
-        run("vault-1", service("bank", "vault", DOMAIN, ALLOW));
-        run("intruder", DOMAIN, "scrimp.name=bank-vault");
-
-        table.remove("vault-1");
-        after(Duration.ofSeconds(5));
-        run("vault-2", service("bank", "vault", DOMAIN, "scrimp.filters.0.allow=192.0.2.1"));
-
-        assertThat(after(Duration.ofDays(1))).containsExactly("bank-vault/vault-2");
-    }
-
     @Test
     void theNewestReplicaOfAServiceComesFirstWithItsNewFilters() {
         run("web-1", service("blog", "web", DOMAIN));
@@ -279,116 +208,6 @@ final class ContainerTableTest {
 
         assertThat(after(Duration.ZERO)).containsExactly("blog-web/web-2", "blog-web/web-1");
         assertThat(problems()).isEmpty();
-    }
-
-    @Test
-    void aContainerWithOtherFiltersServesWhenTheOldOneStopsAndOwnsTheNameWhenThatIsGone() {
-        run("blue", DOMAIN, "scrimp.name=site");
-        run("green", DOMAIN, "scrimp.name=site", ALLOW);
-
-        table.interrupted("blue");
-        assertThat(after(Duration.ZERO)).containsExactly("site/green");
-        assertThat(problems()).isEmpty();
-
-        table.remove("blue");
-        after(ContainerTable.REPLACEMENT);
-        run("blue", DOMAIN, "scrimp.name=site");
-        assertThat(after(Duration.ZERO)).containsExactly("site/green");
-    }
-
-    @Test
-    void aNewerContainerWithProtectionThatHasStoodInServesUntilTheOwnerIsCreatedAgain() {
-        Container blue = Container.of(
-                container("blue", "172.17.0.2", 80, DOMAIN, "scrimp.name=site").put("Created", now.toString()),
-                Set.of());
-        table.put(blue, Image.NONE, now);
-        reach();
-        run("green", DOMAIN, "scrimp.name=site", ALLOW);
-        table.interrupted("blue");
-        assertThat(after(Duration.ZERO)).containsExactly("site/green");
-
-        table.put(blue, Image.NONE, now);
-        reach();
-        assertThat(after(Duration.ofDays(1))).containsExactly("site/green");
-        assertThat(problems()).singleElement().asString().contains("blue is not served", "recreate this one");
-
-        table.remove("blue");
-        run("blue", DOMAIN, "scrimp.name=site");
-        assertThat(after(Duration.ZERO)).containsExactly("site/blue");
-    }
-
-    @ParameterizedTest(name = "blue was started in {0}")
-    @CsvSource({"2020,site/blue", "2022,site/green"})
-    void aNewTableConcludesFromTheStartTimesWhetherANewerProtectionHasStoodIn(int blueStarted, String serving) {
-        table.put(startedIn(2020, blueStarted, "blue", DOMAIN, "scrimp.name=site"), Image.NONE, now);
-        table.put(startedIn(2021, 2021, "green", DOMAIN, "scrimp.name=site", ALLOW), Image.NONE, now);
-
-        reach();
-
-        assertThat(after(Duration.ZERO)).containsExactly(serving);
-    }
-
-    private static Container startedIn(int createdYear, int startedYear, String name, String... labels) {
-        ObjectNode json = container(name, "172.17.0.2", 80, labels).put("Created", createdYear + "-01-01T00:00:00Z");
-        json.withObject("/State").put("StartedAt", startedYear + "-01-01T00:00:01Z");
-        return Container.of(json, Set.of());
-    }
-
-    @Test
-    void aWaitingContainerWithoutProtectionServesOnlyOnceItIsCreatedAgain() {
-        run("vault", DOMAIN, ALLOW);
-        run("open", DOMAIN, "scrimp.name=vault");
-
-        table.interrupted("vault");
-        assertThat(after(Duration.ZERO)).containsExactly("vault?");
-
-        table.remove("vault");
-        assertThat(after(Duration.ofDays(1))).containsExactly("vault?");
-        assertThat(problems()).singleElement().asString().contains("recreate this one");
-
-        table.remove("open");
-        run("open", DOMAIN, "scrimp.name=vault");
-        assertThat(after(Duration.ofDays(1))).containsExactly("vault/open");
-    }
-
-    @Test
-    void aContainerWithNewProtectionReplacesTheOldOneWhichThenDoesNotStandIn() {
-        Container old = Container.of(
-                container("blue", "172.17.0.2", 80, DOMAIN, "scrimp.name=site", ALLOW)
-                        .put("Created", now.toString()),
-                Set.of());
-        table.put(old, Image.NONE, now);
-        reach();
-        run("green", DOMAIN, "scrimp.name=site", "scrimp.filters.0.allow=192.0.2.1");
-        table.remove("blue");
-        after(ContainerTable.REPLACEMENT);
-        assertThat(after(ContainerTable.REPLACEMENT)).containsExactly("site/green");
-
-        table.put(old, Image.NONE, now);
-        reach();
-        table.interrupted("green");
-
-        assertThat(after(Duration.ofDays(1))).containsExactly("site?");
-    }
-
-    @Test
-    void aStandInDoesNotOpenThePathOfAStoppedContainer() {
-        run("admin", DOMAIN, ADMIN, ALLOW);
-        run("other", "scrimp.domains=b.test", "scrimp.name=admin");
-
-        table.interrupted("admin");
-
-        assertThat(after(Duration.ofDays(1))).containsExactly("admin?");
-        assertThat(applications().get(0).application().paths()).containsExactly("/admin");
-    }
-
-    @Test
-    void servicesWhoseNamesAreJoinedToTheSameTextDoNotShareRequests() {
-        run("one", service("a-b", "c", DOMAIN));
-        run("two", service("a", "b-c", "scrimp.domains=b.test"));
-
-        assertThat(after(Duration.ZERO)).containsExactly("a-b-c/one");
-        assertThat(problems()).singleElement().asString().contains("two is not served", "another scrimp.name");
     }
 
     @Test
@@ -408,5 +227,31 @@ final class ContainerTableTest {
         after(ContainerTable.SILENT);
         assertThat(table.result(now, connected).problems())
                 .containsExactly(AgentProblem.CONTAINER_STOPPED.of("shop", "shop"));
+    }
+
+    @Test
+    void everyContainerIsReportedWithItsOriginWhateverTheOthersClaim() {
+        long start = now.toEpochMilli();
+        run("web-1", service("blog", "web", DOMAIN, ALLOW));
+        run("rival", DOMAIN, "scrimp.name=blog-web");
+        run("typo", DOMAIN, "scrimp.weight=much");
+        table.interrupted("web-1");
+
+        assertThat(after(Duration.ZERO)).containsExactly("typo closed", "blog-web/rival", "blog-web?");
+        assertThat(applications())
+                .extracting(definition -> definition.application().origin())
+                .containsExactly(
+                        new Origin(Origin.Kind.CONTAINER, "typo", start + 2_000),
+                        new Origin(Origin.Kind.CONTAINER, "rival", start + 1_000),
+                        new Origin(Origin.Kind.CONTAINER, "blog/web", start));
+    }
+
+    @Test
+    void aDeletedContainerIsForgottenAsSoonAsItsServiceHasAnother() {
+        run("web-1", service("blog", "web", DOMAIN, ALLOW));
+        table.remove("web-1", now);
+        run("web-2", service("blog", "web", DOMAIN));
+
+        assertThat(after(Duration.ZERO)).containsExactly("blog-web/web-2");
     }
 }

@@ -118,7 +118,7 @@ final class ContainerWatcherTest {
 
     /** The engine describes the containers in any order. */
     @Test
-    void afterAStartTheOldestServiceOwnsANameFromTheFirstAnnouncementOn() throws IOException {
+    void theFirstAnnouncementHasAllContainers() throws IOException {
         for (int i = 0; i < 20; i++) {
             engine.run(container("new" + i, "127.0.0.1", port, BLOG, "scrimp.name=vault")
                     .put("Created", "2021-01-01T00:00:00Z"));
@@ -127,8 +127,8 @@ final class ContainerWatcherTest {
         watch(container("old", "127.0.0.1", port, BLOG, "scrimp.name=vault", "scrimp.filters.0.allow=10.0.0.0/8")
                 .put("Created", "2020-01-01T00:00:00Z"));
 
-        awaitAnnounced("vault/old");
-        assertThat(announced).containsOnly(List.of("vault/old"));
+        await().until(() -> !announced.isEmpty());
+        assertThat(announced.get(0)).hasSize(21).contains("vault/old");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.membership.Application;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -39,7 +40,7 @@ final class InheritedLabelsTest {
                 Container.of(json(ofImage + " " + own), VirtualHostVariables.NAMES),
                 Image.of(json(ofImage), VirtualHostVariables.NAMES),
                 ALL,
-                TraefikNeighbours.NONE);
+                Map.of());
     }
 
     private static String served(ContainerLabels read) {
@@ -135,7 +136,7 @@ final class InheritedLabelsTest {
     @CsvSource({"scrimp.paths=/admin, 0", "scrimp.paths=/admin scrimp.filters.0.allow=10.0.0.0/8, 1"})
     void withAnUnknownImageAContainerIsNotServedAndOnlyAProtectedPathIsClosed(String labels, int closed) {
         ContainerLabels read = InheritedLabels.read(
-                Container.of(json(DOMAIN + " " + labels), Set.of()), Image.unknown("403"), ALL, TraefikNeighbours.NONE);
+                Container.of(json(DOMAIN + " " + labels), Set.of()), Image.unknown("403"), ALL, Map.of());
 
         assertThat(read.applications()).isEmpty();
         assertThat(read.problems()).singleElement().asString().contains("cannot be inspected (403)");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Labels are separated by spaces. {@code R.} and {@code M.} stand for the prefixes of routers and middlewares. */
 final class TraefikLabelsTest {
@@ -58,9 +59,15 @@ final class TraefikLabelsTest {
         table.put(Container.of(json, Set.of()), inherited ? Image.of(json, Set.of()) : Image.NONE, now);
     }
 
+    private List<String> routes() {
+        return table.confirmationLines().stream()
+                .filter(line -> !line.startsWith("Note:"))
+                .toList();
+    }
+
     private void assertRefused(String words) {
         ContainerTable.Result result = table.result(now, true);
-        assertThat(table.unconfirmedRoutes()).isEmpty();
+        assertThat(routes()).isEmpty();
         assertThat(result.applications())
                 .isNotEmpty()
                 .allMatch(definition -> definition.application().isClosed());
@@ -113,13 +120,13 @@ final class TraefikLabelsTest {
             """)
     void theHttpsRouterOfAPairDecides(String labels) {
         run("web", USER + LAN + "R.a.tls=true M.r.redirectscheme.scheme=https " + labels);
-        assertThat(table.unconfirmedRoutes()).containsExactly(PROTECTED);
+        assertThat(routes()).containsExactly(PROTECTED);
     }
 
     @Test
     void aContainersOwnFiltersDoNotReplaceItsMiddlewares() {
         run("web", USER + LAN + "scrimp.filters.0.allow=0.0.0.0/0");
-        assertThat(table.unconfirmedRoutes()).singleElement().asString().contains("0.0.0.0/0", "10.0.0.0/8");
+        assertThat(routes()).singleElement().asString().contains("0.0.0.0/0", "10.0.0.0/8");
     }
 
     @Test
@@ -129,12 +136,12 @@ final class TraefikLabelsTest {
         run("disabled", LAN + "traefik.enable=false");
         assertRefused("no container defines");
         run("traefik", LAN + "traefik.enable=true");
-        assertThat(table.unconfirmedRoutes()).containsExactly(PROTECTED);
+        assertThat(routes()).containsExactly(PROTECTED);
         run("rival", "M.m.compress=true");
         assertRefused("defined differently by the containers rival and traefik");
-        table.remove("rival");
-        assertThat(table.unconfirmedRoutes()).containsExactly(PROTECTED);
-        table.remove("traefik");
+        table.remove("rival", now);
+        assertThat(routes()).containsExactly(PROTECTED);
+        table.remove("traefik", now);
         assertRefused("no container defines");
     }
 
@@ -143,7 +150,7 @@ final class TraefikLabelsTest {
         run("web", USER);
         run("old", "M.m.compress=true com.docker.compose.service=traefik");
         run("new", LAN + "com.docker.compose.service=traefik");
-        assertThat(table.unconfirmedRoutes()).containsExactly(PROTECTED);
+        assertThat(routes()).containsExactly(PROTECTED);
     }
 
     @Test
@@ -151,7 +158,7 @@ final class TraefikLabelsTest {
         table = table(new TraefikConfirmation(), "Outside");
         run("web", USER + LAN + "R.a.entrypoints=outside,lan R.b.rule=Host(`b.test`) R.b.entrypoints=websecure");
         run("private", "traefik.enable=true scrimp.enable=true R.c.entrypoints=lan");
-        assertThat(table.unconfirmedRoutes()).containsExactly(PROTECTED);
+        assertThat(routes()).containsExactly(PROTECTED);
         assertThat(table.unreached()).isEmpty();
     }
 
@@ -162,7 +169,7 @@ final class TraefikLabelsTest {
         run("image", "scrimp.enable=true", true);
         run("port", "scrimp.port=80");
         run("router", "R.a.tls=true");
-        assertThat(table.unconfirmedRoutes()).containsExactly("wiki: wiki.test/ (open to everybody)");
+        assertThat(routes()).containsExactly("wiki: wiki.test/ (open to everybody)");
         assertThat(table.result(now, true).applications())
                 .filteredOn(definition -> !definition.application().isClosed())
                 .flatExtracting(definition -> definition.application().domains())
@@ -212,20 +219,10 @@ final class TraefikLabelsTest {
         run("hidden", "R.b.rule=" + rule);
         run("image", RULE + "R.a.priority=200", true);
         run("web", RULE + "R.a.priority=100");
-        assertThat(table.unconfirmedRoutes()).containsExactly("web: a.test/ (open to everybody)");
-        assertThat(table.result(now, true).problems().toString())
-                .contains("router a of the container web", "scrimp.paths");
-        table.remove("web");
-        assertThat(table.unconfirmedRoutes()).singleElement().asString().startsWith("hidden:");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"100, true", "1, false"})
-    void aRouterWithoutAHostGetsTheHostsOnWhichItsPriorityWins(int priority, boolean wins) {
-        run("tool", "R.b.rule=PathPrefix(`/tool`) R.b.priority=" + priority);
-        run("web", RULE);
-        assertThat(table.unconfirmedRoutes().contains("tool: a.test/tool (open to everybody)"))
-                .isEqualTo(wins);
+        assertThat(routes()).containsExactly("web: a.test/ (open to everybody)");
+        assertThat(table.result(now, true).problems().toString()).contains("router a of web", "higher priority");
+        table.remove("web", now);
+        assertThat(routes()).singleElement().asString().startsWith("hidden:");
     }
 
     @ParameterizedTest
@@ -236,49 +233,14 @@ final class TraefikLabelsTest {
                 "web",
                 RULE + "R.a.entrypoints=lan R.a.tls=true M.r.redirectscheme.scheme=https "
                         + "R.b.rule=Host(`a.test`) R.b.middlewares=r " + labels);
-        assertThat(table.unconfirmedRoutes()).isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"R.a.rule=Host(`a.test`)||Host(`b.test`)", "R.c.rule=Host(`b.test`)"})
-    void aContainerThatLosesOneHostKeepsItsOthers(String labels) {
-        run("web", USER + LAN + labels);
-        run("notice", "R.n.rule=Host(`b.test`) R.n.priority=100");
-        assertThat(table.unconfirmedRoutes()).containsExactly("notice: b.test/ (open to everybody)", PROTECTED);
-    }
-
-    @Test
-    void hidingAProtectedRouterNeitherRenamesNorOpensItsSibling() throws IOException {
-        var confirmation = new TraefikConfirmation(state);
-        confirmation.confirm();
-        table = table(confirmation);
-        run("web", RULE + LAN + "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`) R.b.middlewares=m");
-        var before = table.result(now, true).applications().get(0);
-        run("rival", "R.n.rule=Host(`a.test`)&&PathPrefix(`/adm`) R.n.priority=100");
-        assertThat(before.application().paths()).containsExactly("/");
-        assertThat(table.result(now, true).applications()).contains(before);
-        assertThat(table.result(now, true).problems()).isEmpty();
+        assertThat(routes()).isEmpty();
     }
 
     @Test
     void aNeighboursInvalidLabelsDoNotCloseASite() {
         run("web", "R.a.rule=PathPrefix(`/`)");
         run("typo", "R.b.rule=Host(`a..test`)&&PathPrefix(`/x`) R.b.middlewares=m@file");
-        assertThat(table.unconfirmedRoutes()).containsExactly("web: */ (open to everybody)");
-    }
-
-    @Test
-    void aSiteIsRefusedWhileItsNeighboursPrefixesCanNeitherBeProtectedNorBlocked() {
-        run("web", "R.a.rule=PathPrefix(`/`)");
-        var routers = new StringBuilder(LAN);
-        for (int i = 0; i < 33; i++) {
-            routers.append("R.r%1$d.rule=Host(`h%1$d.test`)&&PathPrefix(`/p%1$d`) R.r%1$d.middlewares=m ".formatted(i));
-        }
-        run("admin", routers.toString());
-        assertThat(table.unconfirmedRoutes()).noneMatch(route -> route.startsWith("web:"));
-        assertThat(table.result(now, true).problems().toString()).contains("simplify the rules of admin");
-        table.remove("admin");
-        assertThat(table.unconfirmedRoutes()).containsExactly("web: */ (open to everybody)");
+        assertThat(routes()).containsExactly("web: */ (open to everybody)");
     }
 
     @Test
@@ -289,16 +251,89 @@ final class TraefikLabelsTest {
         run("admin", "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`)");
         assertThat(table.confirmationLines())
                 .hasSize(4)
-                .anyMatch(line -> line.contains("a.test/admin* to admin") && line.endsWith("reach web"))
+                .anyMatch(line -> line.contains("whole segments"))
                 .anyMatch(line -> line.contains("hook is not served"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=PathPrefix(`/x`) R.b.priority=100                  | add Host() to the rule of b
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.middlewares=m | write PathPrefix(`/x/`)
+            R.b.rule=Host(`a.test`,`b.test`) R.b.priority=1             | higher priority
+            """)
+    void aRouterThatTraefikWouldServeDifferentlyIsRefusedAndTheSiteIsNot(String labels, String words) {
+        run("tool", LAN + labels);
+        run("web", RULE);
+        assertThat(routes()).containsExactly("web: a.test/ (open to everybody)");
+        assertThat(table.result(now, true).problems().toString()).contains("router a of web", words);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`)                    | R.a.priority=1
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.priority=100   | R.a.middlewares=m
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.middlewares=m  | R.a.middlewares=m
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x/`) R.b.middlewares=m | R.a.priority=1
+            R.b.rule=Host(`b.test`)&&PathPrefix(`/x`) R.b.middlewares=m  | R.a.priority=1
+            R.b.rule=PathPrefix(`/`) R.b.priority=1                      | R.a.middlewares=m
+            """)
+    void containersShareAHostIfTraefikWouldRouteThemTheSameWay(String tool, String web) {
+        run("tool", LAN + tool);
+        run("web", RULE + web);
+        assertThat(routes()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "scrimp.domains=a.test",
+                "scrimp.domain=a.test",
+                "scrimp.domains.0=a.test",
+                "scrimp.domains=a.test traefik.enable=false",
+                "scrimp.domains=a.test scrimp.filters.0.deny=::1",
+                "scrimp.enable=true traefik.enable=false",
+                "scrimp.paths=/x",
+                "scrimp.filters.9000.allow=0.0.0.0/0",
+                "scrimp.filters[9000].when.paths=/x",
+                "scrimp.port=81 R.a.service=a R.b.service=b R.b.rule=Host(`b.test`) traefik.http.services.a.loadbalancer.server.port=81 traefik.http.services.b.loadbalancer.server.port=80"
+            })
+    void aLabelThatWouldDropAMiddlewaresProtectionIsRefused(String labels) {
+        run("web", USER + LAN + labels);
+        assertRefused("traefik.http.routers.a.middlewares may restrict access");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "R.a.middlewares=login@file",
+                "R.a.Middlewares[0]=m M.m.forwardauth.address=SECRET",
+                "R.a.entrypoints=lan",
+                "R.a.tls.options=mtls@file",
+                "R.a.rule=Host(`a.test`)&&ClientIP(`10.0.0.0/8`)",
+                "R.a.rule=Host(`a.test`)&&!PathPrefix(`/admin`)",
+                "traefik.tcp.routers.a.middlewares=lan",
+                "traefik.frontend.auth.basic=SECRET",
+                "com.github.nginx-proxy.nginx-proxy.ssl_verify_client=on"
+            })
+    void anotherProxysRestrictionCountsEvenIfItsLabelsAreNotRead(String labels) {
+        table = new ContainerTable(ScriptedEngine.reading(), new TraefikConfirmation());
+        run("web", "scrimp.domains=a.test " + labels);
+        assertRefused("may restrict access");
+    }
+
     @Test
-    void theAdviceToReplaceARuleMentionsItsMiddlewares() {
-        run("web", USER + LAN + "R.a.rule=HostRegexp(`.+`)");
-        assertThat(table.result(now, true).problems())
-                .singleElement()
-                .asString()
-                .contains("replace them too");
+    void ownDomainsMayStandBesideLabelsThatRestrictNothing() {
+        run("web", USER + "M.m.compress=true R.a.entrypoints=websecure scrimp.domains=b.test");
+        assertThat(table.result(now, true).problems()).isEmpty();
+        assertThat(table.unreached()).hasSize(1);
+    }
+
+    @Test
+    void aProtectedRouterCannotBecomeARawPort() {
+        run(
+                "web",
+                USER
+                        + "M.m.basicauth.users=anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP. scrimp.protocol=tcp scrimp.listen-port=8500");
+        assertRefused("tcp");
     }
 }

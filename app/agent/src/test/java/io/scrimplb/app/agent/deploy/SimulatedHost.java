@@ -174,6 +174,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
+    public List<String> sourcesOf(String application) {
+        return List.of("a file");
+    }
+
+    @Override
     public boolean isInContainers(String application) {
         return false;
     }

@@ -11,9 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -114,14 +112,6 @@ public record LoadedConfig(
                 .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
                 .map(EffectiveValue::origin)
                 .findFirst();
-    }
-
-    /** Returns the names of the applications defined by {@code --app}. */
-    public Set<String> applicationsOfFlags() {
-        return applicationNames()
-                .filter(value -> value.origin() instanceof ValueOrigin.Flag)
-                .map(value -> ApplicationVersion.nameIn(value.text()))
-                .collect(Collectors.toUnmodifiableSet());
     }
 
     private Stream<EffectiveValue> applicationNames() {

@@ -103,14 +103,17 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     /**
      * Returns the number that identifies an endpoint's host in a tunnel, or 0 for the backend's own host.
      *
-     * <p>The number is a hash of the endpoint's name and address. A new container that reuses an address therefore gets
-     * a different number, and does not receive requests meant for the old one.
+     * <p>The number is a hash of the endpoint's name and address, and of a container's origin. A new container that
+     * reuses a name or an address therefore gets a different number, and no requests meant for the old one.
      */
     static long hostNumber(Application application) {
         if (application.host() == null) {
             return 0;
         }
         String text = application.endpointName() + ' ' + application.host() + ' ' + application.applicationPort();
+        if (application.isContainer()) {
+            text += ' ' + application.origin().id() + ' ' + application.origin().timeMillis();
+        }
         return ByteBuffer.wrap(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
                         .getLong()
                 >>> (Long.SIZE - HOST_NUMBER_BITS);
