@@ -53,12 +53,6 @@ public record Application(
      */
     public static final String STOPPED = "[stopped]";
 
-    /**
-     * A dummy domain, announced for an application whose real domains cannot be read from its broken definition. RFC
-     * 6761 guarantees that no real host has this name.
-     */
-    public static final String UNKNOWN_DOMAIN = "unknown.invalid";
-
     /** The weight of an application that does not set one. */
     public static final int DEFAULT_WEIGHT = 100;
 

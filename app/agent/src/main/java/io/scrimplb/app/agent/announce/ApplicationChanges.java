@@ -85,7 +85,8 @@ public final class ApplicationChanges implements MembershipEvents {
             return after.applications().stream()
                     .map(ApplicationDefinition::name)
                     .distinct()
-                    .filter(each -> !after.endpoints(each).equals(before.endpoints(each)))
+                    .filter(each ->
+                            !ApplicationDefinition.haveSameContent(after.endpoints(each), before.endpoints(each)))
                     .map(each -> after.endpoints(each).get(0))
                     .toList();
         }

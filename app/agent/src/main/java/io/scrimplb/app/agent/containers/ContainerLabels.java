@@ -9,7 +9,6 @@ import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
-import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -164,9 +163,7 @@ record ContainerLabels(
             } catch (ConfigException bad) {
                 bad.problems().forEach(problem -> problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(problem)));
             }
-            // Header values could be mistaken for routes.
-            theirs.keySet().stream().filter(key -> key.startsWith("filters.")).forEach(labels::remove);
-            closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
+            ApplicationLabels.placeholder(container.name(), labels).ifPresent(closed::add);
         });
         return new ContainerLabels(
                 problems.isEmpty() ? applications : List.of(),

@@ -136,7 +136,7 @@ final class SwitchDeploy implements Deploy {
                 fail("the deploy was interrupted");
                 return;
             }
-            if (!defined.equals(host.defined().get(name))) {
+            if (!ApplicationDefinition.haveSameContent(defined, host.defined().getOrDefault(name, List.of()))) {
                 fail("the definition of " + name + " was edited during the deploy");
                 return;
             }

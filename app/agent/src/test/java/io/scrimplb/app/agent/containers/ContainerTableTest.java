@@ -213,7 +213,7 @@ final class ContainerTableTest {
     @Test
     void aWrongNameOpensNoPathEither() {
         run("admin", DOMAIN, ADMIN, ALLOW, "scrimp.name=my admin");
-        assertThat(after(Duration.ZERO)).containsExactly("my_admin closed");
+        assertThat(after(Duration.ZERO)).containsExactly("unnamed closed");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import java.util.Collections;
 import java.util.Comparator;
@@ -125,5 +126,20 @@ public record ApplicationDefinition(
         return (Mapping) DocumentParser.unlimited(name(), new ProblemList())
                 .parse(Objects.requireNonNullElse(application.options().settings(), "{}"), false)
                 .orElseThrow();
+    }
+
+    public ApplicationDefinition withOrigin(Origin origin) {
+        return withApplication(application.withOrigin(origin));
+    }
+
+    /** Returns whether the lists are equal apart from their origins, which change whenever a file is saved. */
+    public static boolean haveSameContent(List<ApplicationDefinition> first, List<ApplicationDefinition> second) {
+        return withoutOrigins(first).equals(withoutOrigins(second));
+    }
+
+    private static List<ApplicationDefinition> withoutOrigins(List<ApplicationDefinition> applications) {
+        return applications.stream()
+                .map(application -> application.withOrigin(Origin.UNKNOWN))
+                .toList();
     }
 }

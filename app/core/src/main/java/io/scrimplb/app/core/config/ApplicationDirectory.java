@@ -12,6 +12,7 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -153,10 +154,12 @@ public final class ApplicationDirectory {
     /** An application definition with the source location of its name. */
     record Located(ApplicationDefinition application, ValueOrigin origin, String path) {
         /** Returns one entry for each endpoint of the application. */
-        static List<Located> of(Values values, AllowedDirs allowed) {
+        static List<Located> of(Values values, AllowedDirs allowed, Origin source) {
             return ApplicationSchema.toConfigs(values, allowed).stream()
                     .map(one -> new Located(
-                            one, values.origin(ApplicationSchema.NAME), values.path(ApplicationSchema.NAME)))
+                            one.withOrigin(source),
+                            values.origin(ApplicationSchema.NAME),
+                            values.path(ApplicationSchema.NAME)))
                     .toList();
         }
 
@@ -327,6 +330,8 @@ public final class ApplicationDirectory {
     }
 
     FileReading read(Path file) {
+        // The time is read first, so that old content never gets the time of a later edit.
+        long modifiedMillis = FileStamp.of(file).modified().toMillis();
         ProblemList problems = new ProblemList();
         Optional<String> text = SourceFile.read(
                 file,
@@ -334,24 +339,27 @@ public final class ApplicationDirectory {
                 new ValueOrigin.InFile(file.toString(), 0, 0),
                 "",
                 problems);
-        return read(file, text, allowedDirs(), problems);
+        return read(file, text, modifiedMillis, allowedDirs(), problems);
     }
 
     /** Parses the given text as if it were the content of the file. */
-    FileReading read(Path file, String text) {
-        return read(file, text, allowedDirs());
+    FileReading read(Path file, String text, long modifiedMillis) {
+        return read(file, text, modifiedMillis, allowedDirs());
     }
 
-    FileReading read(Path file, String text, AllowedDirs allowed) {
+    FileReading read(Path file, String text, long modifiedMillis, AllowedDirs allowed) {
         ProblemList problems = new ProblemList();
         if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
             problems.add(new ValueOrigin.InFile(file.toString(), 0, 0), "", SourceFile.tooLarge(MAX_FILE_BYTES));
-            return read(file, Optional.empty(), allowed, problems);
+            return read(file, Optional.empty(), modifiedMillis, allowed, problems);
         }
-        return read(file, Optional.of(text), allowed, problems);
+        return read(file, Optional.of(text), modifiedMillis, allowed, problems);
     }
 
-    private FileReading read(Path file, Optional<String> source, AllowedDirs allowed, ProblemList problems) {
+    private FileReading read(
+            Path file, Optional<String> source, long modifiedMillis, AllowedDirs allowed, ProblemList problems) {
+        Origin origin =
+                new Origin(Origin.Kind.FILE, file.toAbsolutePath().normalize().toString(), modifiedMillis);
         String name = file.toString();
         String defaultName = defaultName(file).orElseThrow();
         List<Values> decoded = new ArrayList<>();
@@ -365,8 +373,10 @@ public final class ApplicationDirectory {
         decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
-            List<ApplicationDefinition> closed =
-                    UnreadableDefinitions.in(source.orElse(""), DocumentParser.isYaml(name), defaultName);
+            List<ApplicationDefinition> closed = decoded.stream()
+                    .flatMap(values -> ApplicationSchema.placeholder(values).stream())
+                    .map(placeholder -> placeholder.withOrigin(origin))
+                    .toList();
             return new FileReading(file, source.orElse(""), List.of(), List.of(), problems.list(), List.of(), closed);
         }
         List<String> warnings = new ArrayList<>();
@@ -378,7 +388,7 @@ public final class ApplicationDirectory {
             values.find(ApplicationSchema.BACKEND_TLS)
                     .flatMap(tls -> tls.find(ApplicationSchema.CA))
                     .ifPresent(authorities -> named.add(authorities.file()));
-            located.addAll(Located.of(values, allowed));
+            located.addAll(Located.of(values, allowed, origin));
         }
         return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings, List.of());
     }

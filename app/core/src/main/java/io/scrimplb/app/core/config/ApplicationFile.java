@@ -82,7 +82,7 @@ public final class ApplicationFile {
      */
     public List<Path> missingAllowedDirs() {
         AllowedDirs allowed = directory.allowedDirs();
-        return directory.read(path(), text(), AllowedDirs.ANY).applications().stream()
+        return directory.read(path(), text(), System.currentTimeMillis(), AllowedDirs.ANY).applications().stream()
                 .map(Located::application)
                 .flatMap(definition -> Stream.concat(
                         definition.local().stream().flatMap(target -> target.paths().stream()),
@@ -97,12 +97,16 @@ public final class ApplicationFile {
     public ApplicationFile withMissingDirsAllowed() {
         return new ApplicationFile(
                 directory,
-                directory.read(path(), text(), directory.allowedDirs().with(missingAllowedDirs())));
+                directory.read(
+                        path(),
+                        text(),
+                        System.currentTimeMillis(),
+                        directory.allowedDirs().with(missingAllowedDirs())));
     }
 
     /** Returns a version of this file with the given text. */
     public ApplicationFile withText(String text) {
-        return new ApplicationFile(directory, directory.read(path(), text));
+        return new ApplicationFile(directory, directory.read(path(), text, System.currentTimeMillis()));
     }
 
     /** Returns an empty version of this file. Saving that version deletes the file from disk. */
@@ -310,6 +314,6 @@ public final class ApplicationFile {
                 Files.copy(named, destination);
             }
         }
-        new ApplicationFile(target, target.read(copy, text())).save();
+        new ApplicationFile(target, target.read(copy, text(), System.currentTimeMillis())).save();
     }
 }

@@ -61,7 +61,16 @@ public final class ApplicationLabels {
         return new ApplicationLabels(container).read(labels);
     }
 
-    private ApplicationDefinition read(Map<String, String> labels) throws ConfigException {
+    /**
+     * Returns a placeholder that blocks the routes in a container's labels, whether or not the other labels are valid.
+     * Returns empty if the labels name no valid routes.
+     */
+    public static Optional<ApplicationDefinition> placeholder(String container, Map<String, String> labels) {
+        ApplicationLabels reader = new ApplicationLabels(container);
+        return reader.values(reader.tree(labels)).flatMap(ApplicationSchema::placeholder);
+    }
+
+    private ConfigNode tree(Map<String, String> labels) {
         SortedMap<String, String> plain = new TreeMap<>();
         labels.forEach((label, value) -> {
             String key = label.replaceAll("\\[([0-9]+)]", ".$1");
@@ -83,10 +92,16 @@ public final class ApplicationLabels {
                 problem(Values.join(ROOT, label), "is set twice; remove one");
             }
         });
-        ConfigNode root = node(TYPE, plain, ROOT);
-        Optional<Values> read = problems.isEmpty()
-                ? new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, root, ROOT)
-                : Optional.empty();
+        return node(TYPE, plain, ROOT);
+    }
+
+    private Optional<Values> values(ConfigNode root) {
+        return new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, root, ROOT);
+    }
+
+    private ApplicationDefinition read(Map<String, String> labels) throws ConfigException {
+        ConfigNode root = tree(labels);
+        Optional<Values> read = problems.isEmpty() ? values(root) : Optional.empty();
         read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
         if (!problems.isEmpty() || read.isEmpty()) {
             throw new ConfigException(problems.list());

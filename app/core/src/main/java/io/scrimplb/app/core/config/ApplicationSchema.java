@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -157,6 +158,12 @@ final class ApplicationSchema {
                                     .contains(key.name())))
             .toList();
 
+    /** The keys that decide which requests an application gets. */
+    static final ObjectType ROUTES = ObjectType.optional(LISTEN_PORT, PROTOCOL, DOMAINS, PATHS);
+
+    /** The name of a placeholder whose definition has no valid name. */
+    private static final String UNNAMED = "unnamed";
+
     static final ObjectType APPLICATION = withCommon(
             NAME,
             APPLICATION_PORT,
@@ -209,17 +216,36 @@ final class ApplicationSchema {
      * backend.
      */
     static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
-        Application application = Application.named(values.need(NAME))
-                .withProtocol(values.need(PROTOCOL))
-                .withDomains(values.need(DOMAINS))
-                .withPaths(paths(values))
-                .withListenPort(values.find(LISTEN_PORT).orElse(null))
+        Application application = routed(values.need(NAME), values)
                 .withPort(values.find(APPLICATION_PORT).orElse(Application.NO_PORT))
                 .withVersion(values.find(VERSION).orElse(null))
                 .withWeight(values.need(WEIGHT))
                 .withOptions(options(values));
         return new ApplicationDefinition(
                 application, LocalTargetSchema.toTarget(values, allowed), SleepSchema.toConfig(values), List.of());
+    }
+
+    /**
+     * Returns a {@linkplain Application#closed placeholder} for an invalid definition. Returns empty if the definition
+     * names no route, or if one of the {@link #ROUTES} is itself invalid.
+     */
+    static Optional<ApplicationDefinition> placeholder(Values values) {
+        boolean namesRoute = Stream.of(DOMAINS, PATHS, LISTEN_PORT).anyMatch(values::has);
+        if (!namesRoute
+                || ROUTES.keys().stream()
+                        .anyMatch(key -> values.has(key) && values.find(key).isEmpty())) {
+            return Optional.empty();
+        }
+        String name = values.find(NAME).map(ApplicationVersion::nameIn).orElse(UNNAMED);
+        return Optional.of(ApplicationDefinition.of(routed(name, values).closed(0)));
+    }
+
+    private static Application routed(String name, Values values) {
+        return Application.named(name)
+                .withProtocol(values.need(PROTOCOL))
+                .withDomains(values.need(DOMAINS))
+                .withPaths(paths(values))
+                .withListenPort(values.find(LISTEN_PORT).orElse(null));
     }
 
     /** Returns the path prefixes. An empty list, like an absent one, matches all paths. */

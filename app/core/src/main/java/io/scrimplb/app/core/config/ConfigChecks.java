@@ -10,6 +10,7 @@ import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.wire.SettingsSize;
@@ -73,7 +74,8 @@ public final class ConfigChecks {
         if (applications.size() > 1 && problems.isEmpty()) {
             Map<String, List<ApplicationDirectory.Located>> byName = new HashMap<>();
             applications.stream()
-                    .flatMap(values -> ApplicationDirectory.Located.of(values, AllowedDirs.ANY).stream())
+                    .flatMap(
+                            values -> ApplicationDirectory.Located.of(values, AllowedDirs.ANY, Origin.UNKNOWN).stream())
                     .forEach(one -> one.joinTo(byName).ifPresent(why -> problems.add(one.origin(), one.path(), why)));
         }
     }

@@ -59,9 +59,9 @@ final class DirectoryScan {
     private final ApplicationDirectory directory;
     private final Clock clock;
     private Map<String, KnownFile> known = new TreeMap<>();
-    private Map<String, String> beforeRestart;
+    private Map<String, LastValidFiles.Content> beforeRestart;
     private @Nullable Cached cached;
-    private @Nullable Map<String, String> validTexts;
+    private @Nullable Map<String, LastValidFiles.Content> validTexts;
     private boolean unsettled;
     private boolean first = true;
     private String identity = "";
@@ -72,7 +72,7 @@ final class DirectoryScan {
      *
      * @param beforeRestart the last valid text of each file, keyed by path, as saved by the previous process
      */
-    DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, String> beforeRestart) {
+    DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, LastValidFiles.Content> beforeRestart) {
         this.beforeRestart = beforeRestart;
         this.directory = directory;
         this.clock = clock;
@@ -218,16 +218,25 @@ final class DirectoryScan {
     }
 
     /** Returns the last valid text of each file that defines applications, keyed by path. */
-    Map<String, String> validTexts() {
+    Map<String, LastValidFiles.Content> validTexts() {
         if (validTexts != null) {
             return validTexts;
         }
-        Map<String, String> texts = new TreeMap<>();
+        Map<String, LastValidFiles.Content> texts = new TreeMap<>();
         known.values().stream()
                 .map(KnownFile::inForce)
                 .filter(reading ->
                         !reading.applications().isEmpty() && !reading.text().isEmpty())
-                .forEach(reading -> texts.put(reading.file().toString(), reading.text()));
+                .forEach(reading -> texts.put(
+                        reading.file().toString(),
+                        new LastValidFiles.Content(
+                                reading.text(),
+                                reading.applications()
+                                        .get(0)
+                                        .application()
+                                        .application()
+                                        .origin()
+                                        .timeMillis())));
         validTexts = texts;
         return texts;
     }
@@ -258,7 +267,7 @@ final class DirectoryScan {
         }
         if (before.isEmpty()) {
             FileReading earlier = Optional.ofNullable(beforeRestart.get(file.toString()))
-                    .map(text -> directory.read(file, text))
+                    .map(saved -> directory.read(file, saved.text(), saved.modifiedMillis()))
                     .orElse(FileReading.empty(file));
             return settle(stamps, latest, earlier, now, now);
         }

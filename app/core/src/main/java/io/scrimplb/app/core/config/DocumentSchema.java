@@ -96,7 +96,7 @@ public final class DocumentSchema {
                     + " machines.");
 
     private static final ObjectType APPLICATION = application();
-    private static final ObjectType STATIC_BACKEND =
+    static final ObjectType STATIC_BACKEND =
             ApplicationSchema.withCommon(ApplicationSchema.NAME, LoadBalancerSchema.ADDRESSES);
 
     /** The schema for each kind of document. */

@@ -1,12 +1,10 @@
 package io.scrimplb.app.core.config;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Keeps a backup of each application file's last valid text in the state directory. If a file is invalid at startup,
@@ -14,10 +12,14 @@ import java.util.TreeMap;
  * thread-safe.
  */
 final class LastValidFiles {
+    /** A valid text, and the modification time that its file had. */
+    record Content(String text, long modifiedMillis) {}
+
+    private record Document(Map<String, Content> contents) {}
+
     private final SavedStates files;
     private final SavedState file;
-    private final JsonTrees json = new JsonTrees();
-    private Map<String, String> saved = Map.of();
+    private Map<String, Content> saved = Map.of();
 
     LastValidFiles(SavedStates files) {
         this.files = files;
@@ -26,25 +28,18 @@ final class LastValidFiles {
     }
 
     /** Reads the saved texts, keyed by file path. This method blocks. */
-    Map<String, String> read() {
-        saved = file.read(this::parse).orElse(Map.of());
+    Map<String, Content> read() {
+        saved = file.read(text ->
+                        JsonBinding.STANDARD.fromText(text, Document.class).contents())
+                .orElse(Map.of());
         return saved;
-    }
-
-    private Map<String, String> parse(String text) throws IOException {
-        Map<String, String> texts = new TreeMap<>();
-        json.readTree(text)
-                .required("files")
-                .properties()
-                .forEach(one -> texts.put(one.getKey(), one.getValue().asText()));
-        return texts;
     }
 
     /**
      * Saves the given file contents in the state directory. Does nothing if they are unchanged since the last save, or
      * if the directory cannot be locked, for example because another process is using it.
      */
-    void save(Map<String, String> texts) {
+    void save(Map<String, Content> texts) {
         if (texts.equals(saved)) {
             return;
         }
@@ -56,10 +51,6 @@ final class LastValidFiles {
             return;
         }
         saved = texts;
-        var unused = file.save(() -> {
-            ObjectNode root = json.createObjectNode();
-            texts.forEach(root.putObject("files")::put);
-            return json.text(root);
-        });
+        var unused = file.save(() -> JsonBinding.STANDARD.toText(new Document(texts)));
     }
 }

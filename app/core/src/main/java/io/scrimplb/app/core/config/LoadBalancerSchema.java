@@ -237,7 +237,8 @@ final class LoadBalancerSchema {
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
-                        .map(backend -> staticBackend(backend, ScrimpSchema.operatorDirs(root)))
+                        .map(backend -> staticBackend(backend, ScrimpSchema.operatorDirs(root))
+                                .withOrigin(ScrimpSchema.originOf(backend)))
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),

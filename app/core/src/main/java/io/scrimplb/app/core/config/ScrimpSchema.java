@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
@@ -8,6 +9,7 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Invitation;
@@ -25,6 +27,9 @@ import java.util.Optional;
  * the feature modules.
  */
 public final class ScrimpSchema {
+    /** When the process started, which loads its configuration before it does anything else. */
+    private static final long STARTED_MILLIS = System.currentTimeMillis();
+
     /**
      * Whether Scrimp was installed as a package with systemd services. The package's launcher script sets this system
      * property.
@@ -277,7 +282,8 @@ public final class ScrimpSchema {
                         backend.need(SleepSchema.ALLOWED_UNITS),
                         backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
                         backend.need(APPLICATIONS).stream()
-                                .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream())
+                                .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream()
+                                        .map(application -> application.withOrigin(originOf(values))))
                                 .toList(),
                         backend.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));
@@ -289,5 +295,17 @@ public final class ScrimpSchema {
      */
     static AllowedDirs operatorDirs(Values root) {
         return AllowedDirs.unrestricted(root.need(BACKEND_CONFIG).need(ALLOWED_DIRS));
+    }
+
+    /** Returns the origin of an application in the configuration file, in a flag or in an environment variable. */
+    static Origin originOf(Values application) {
+        if (application.origin() instanceof ValueOrigin.InFile place) {
+            Path file = Path.of(place.file()).toAbsolutePath().normalize();
+            return new Origin(
+                    Origin.Kind.CONFIGURATION,
+                    file.toString(),
+                    FileStamp.of(file).modified().toMillis());
+        }
+        return new Origin(Origin.Kind.CONFIGURATION, application.origin().toString(), STARTED_MILLIS);
     }
 }

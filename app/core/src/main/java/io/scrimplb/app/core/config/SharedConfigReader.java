@@ -128,6 +128,16 @@ public final class SharedConfigReader {
         text.ifPresent(content -> document(kind, name, content));
     }
 
+    /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
+    public static Optional<ApplicationDefinition> placeholder(String name, String text) {
+        ProblemList ignored = new ProblemList();
+        return new DocumentParser(name, ignored)
+                .parse(text, false)
+                .flatMap(node -> new SchemaReader(ignored, DocumentSchema::typeOf)
+                        .read(DocumentSchema.STATIC_BACKEND, named(name, node, ignored), ""))
+                .flatMap(ApplicationSchema::placeholder);
+    }
+
     public Result result() {
         return new Result(
                 new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideStamps),

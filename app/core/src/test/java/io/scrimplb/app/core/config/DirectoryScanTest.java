@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,8 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the scan with a virtual clock. */
 class DirectoryScanTest {
@@ -338,5 +341,43 @@ class DirectoryScanTest {
         scan.scan();
         clock.advance(Duration.ofDays(-1));
         assertThat(scan.scan().problems()).hasSize(1);
+    }
+
+    @Test
+    void brokenFileKeepsTheOriginOfItsLastValidContentAcrossARestart() throws Exception {
+        Path file = Files.writeString(directory.resolve("a.json"), GOOD);
+        Files.setLastModifiedTime(file, FileTime.fromMillis(5_000));
+        scan.scan();
+        Files.writeString(file, BAD);
+
+        scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, scan.validTexts());
+
+        assertThat(scan.scan().applications().get(0).application().origin())
+                .isEqualTo(new Origin(Origin.Kind.FILE, file.toString(), 5_000));
+    }
+
+    @Test
+    void invalidFileBlocksItsRoutesOnlyWhileItExists() throws Exception {
+        Path file = Files.writeString(
+                directory.resolve("admin.yaml"), "{domain: a.test, paths: /admin, port: 1, filtres: []}");
+
+        Application placeholder = scan.scan().closed().get(0).application();
+        assertThat(placeholder.isClosed()).isTrue();
+        assertThat(placeholder.domains()).containsExactly("a.test");
+        assertThat(placeholder.paths()).containsExactly("/admin");
+        assertThat(placeholder.origin().id()).isEqualTo(file.toString());
+
+        Files.delete(file);
+        assertThat(scan.scan().closed()).isEmpty();
+        assertThat(scan.scan().problems()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{domain: a.test, port: 1", "{domain: a..test, paths: /admin, port: 1}", "{port: x}"})
+    void invalidFileWithoutValidRoutesBlocksNothing(String text) throws Exception {
+        Files.writeString(directory.resolve("admin.yaml"), text);
+
+        assertThat(scan.scan().problems()).isNotEmpty();
+        assertThat(scan.scan().closed()).isEmpty();
     }
 }

@@ -124,6 +124,7 @@ class SampleFilesTest {
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
                 .extracting(ApplicationDefinition::application)
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
                 .containsExactly(Application.named("app1")
                         .withDomains(List.of("app1.example.com"))
                         .withListenPort(443)
@@ -163,6 +164,7 @@ class SampleFilesTest {
         assertThat(balancer.defaults().settings().balance()).isEqualTo(BalancePolicy.P2C);
         assertThat(balancer.trustedProxies()).hasToString("[10.0.0.0/8]");
         assertThat(balancer.staticBackends())
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
                 .containsExactly(ApplicationDefinition.of(Application.named("legacy")
                                 .withDomains(List.of("old.example.com"))
                                 .withListenPort(443))
@@ -172,6 +174,7 @@ class SampleFilesTest {
         assertThat(balancer.section(AccessLogConfig.class).orElseThrow())
                 .isEqualTo(new AccessLogConfig(AccessLogConfig.Format.JSON, Optional.empty(), 0, 5));
         assertThat(config.backend().applications())
+                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
                 .containsExactly(
                         ApplicationDefinition.of(
                                 Application.named("blog")

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.UnreadableDefinitions;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.CoreProblem;
@@ -278,7 +277,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
             if (ApplicationDefinition.find(read.staticBackends(), name) < 0) {
-                UnreadableDefinitions.in(text, false, name).forEach(one -> closed.add(one.application()));
+                SharedConfigReader.placeholder(name, text).ifPresent(one -> closed.add(one.application()));
             }
         });
         return closed;

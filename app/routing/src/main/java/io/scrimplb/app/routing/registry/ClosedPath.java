@@ -83,7 +83,7 @@ public record ClosedPath(
             domains = domains.stream().sorted().toList();
             // If the domain is missing or invalid, the paths are blocked on all of the owner's sites. Leave out "/" in
             // that case, or a single typo could take those sites down completely.
-            boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
+            boolean anyHost = domains.stream().allMatch("unknown.invalid"::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
                     .sorted()
@@ -113,7 +113,7 @@ public record ClosedPath(
          * online.
          */
         boolean hasUnknownDomain() {
-            return domains.contains(Application.UNKNOWN_DOMAIN);
+            return domains.contains("unknown.invalid");
         }
 
         Place withDomains(List<String> others) {
@@ -122,7 +122,7 @@ public record ClosedPath(
 
         List<String> knownDomains() {
             return domains.stream()
-                    .filter(domain -> !domain.equals(Application.UNKNOWN_DOMAIN))
+                    .filter(domain -> !domain.equals("unknown.invalid"))
                     .toList();
         }
 

@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
@@ -765,7 +764,7 @@ final class ClosedPaths {
         if (!place.hasUnknownDomain()) {
             return place.canFallThrough() ? List.of(place) : List.of();
         }
-        Place unknown = place.withDomains(List.of(Application.UNKNOWN_DOMAIN));
+        Place unknown = place.withDomains(List.of("unknown.invalid"));
         return Stream.of(unknown.withDomains(sites(rights, unknown)), place.withDomains(place.knownDomains()))
                 .filter(part -> !part.domains().isEmpty() && part.canFallThrough())
                 .toList();

@@ -858,7 +858,7 @@ class RegistryProtectionTest {
     @Test
     void theStatusNamesTheSitesThatAnUnknownDomainCloses() {
         Application broken =
-                application("admin", Application.UNKNOWN_DOMAIN, "/admin", null).closed(0);
+                application("admin", "unknown.invalid", "/admin", null).closed(0);
 
         cluster.backend("web", SITE, http("shop", "b.test"), broken);
 
@@ -1029,7 +1029,7 @@ class RegistryProtectionTest {
     void aPathWithAnUnknownDomainIsClosedOnlyWhereASiteOfItsOwnerWouldGetIt() {
         Claims rights = token("*.test");
         Application broken =
-                application("admin", Application.UNKNOWN_DOMAIN, "/admin", null).closed(0);
+                application("admin", "unknown.invalid", "/admin", null).closed(0);
         cluster.backend("web", http("operator", "b.test")).limited("other", token("c.test"), http("shop", "c.test"));
         cluster.limited("tenant", rights, broken, application("own", "d.test", "/admin", null))
                 .registry
@@ -1047,7 +1047,7 @@ class RegistryProtectionTest {
     @Test
     void anUnknownDomainTakesNothingFromTheKnownDomainsOfItsDefinition() {
         Application broken = Application.named("admin")
-                .withDomains(List.of(Application.UNKNOWN_DOMAIN, "b.test"))
+                .withDomains(List.of("unknown.invalid", "b.test"))
                 .withPaths(List.of("/", "/admin"))
                 .withPort(3000)
                 .closed(0);
