@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>If {@code endpoint} is set and the port is {@link #NO_PORT}, the endpoint has no address at the moment, for
  * example because its container is stopped. The application keeps its routes and filters, and requests wait.
  *
- * @param name 1 to 64 letters, digits or {@code . _ -}. A load balancer announces its tenants' applications under
- *     qualified names, such as {@code blog@blog.example.com}
+ * @param name 1 to 64 letters, digits or {@code . _ -}
  * @param domains lower-case host names, which may be wildcards such as {@code *.example.com}; empty to match any host
  * @param paths one or more path prefixes, each starting with {@code /}
  * @param listenPort the port that the load balancer should open, 1 to 65535, or null to let it choose

@@ -1,8 +1,8 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells parent load balancers how much capacity a child load balancer has for one application version. Only the
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param endpoints the number of endpoints counted, 1 to 1,000,000
  * @param weight their total weight, 0 to 1,000,000,000
  * @param state their health
- * @param tenant the permissions of the tenant that owns the application, or null if the child's operator owns it
+ * @param limited whether a backend that is limited to domains or ports serves the application
  * @param accessHash the hash of the access filters that the child applies, or an empty string if it applies none
  */
 public record Branch(
@@ -21,7 +21,7 @@ public record Branch(
         int endpoints,
         int weight,
         State state,
-        @Nullable Claims tenant,
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
         String accessHash) {
 
     /** The health of endpoints, from best to worst. */
@@ -63,7 +63,7 @@ public record Branch(
     }
 
     /** Creates the branch of an application without access filters. */
-    public Branch(List<String> path, int endpoints, int weight, State state, @Nullable Claims tenant) {
-        this(path, endpoints, weight, state, tenant, "");
+    public Branch(List<String> path, int endpoints, int weight, State state, boolean limited) {
+        this(path, endpoints, weight, state, limited, "");
     }
 }

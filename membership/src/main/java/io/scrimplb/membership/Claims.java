@@ -2,8 +2,6 @@ package io.scrimplb.membership;
 
 import java.net.InetAddress;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The domains, ports and addresses that a member's certificate allows its applications to use.
@@ -38,48 +36,14 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
         return domains.isEmpty() && ports.isEmpty() && addresses.isEmpty();
     }
 
-    /**
-     * Returns whether the member may use every domain and port. Such a member is treated as belonging to the cluster's
-     * operator. All other members are tenants.
-     */
-    public boolean isOperator() {
+    /** Returns whether the member may use every domain and port. Its endpoint addresses may still be limited. */
+    public boolean allowsAllRoutes() {
         return allowsDomain(ANY_DOMAIN) && !namesPorts();
     }
 
     /** Returns whether the ports were chosen explicitly, rather than left at the token default of 1-65535. */
     public boolean namesPorts() {
         return !ports.isEmpty() && !ports.contains(PortRange.ALL);
-    }
-
-    /**
-     * Returns a key that identifies the tenant for quotas, or an empty string for the operator. The key lists the
-     * tenant's allowed domains, such as {@code a.example,b.example}. If only ports are restricted, it lists those
-     * instead.
-     */
-    public String tenant() {
-        if (isOperator()) {
-            return "";
-        }
-        Stream<String> limits = allowsDomain(ANY_DOMAIN) ? ports.stream().map(range -> ":" + range) : domains.stream();
-        return limits.sorted().distinct().collect(Collectors.joining(","));
-    }
-
-    /**
-     * Returns a score for how closely the allowed domains match {@code domain}. An exact match scores highest. A
-     * wildcard scores its length, so {@code *.shop.example.com} beats {@code *.example.com}. A domain that is not
-     * allowed scores 0.
-     */
-    public int specificity(String domain) {
-        if (!domain.equals(ANY_DOMAIN) && domains.contains(domain)) {
-            return Integer.MAX_VALUE;
-        }
-        return domains.isEmpty()
-                ? ANY_DOMAIN.length()
-                : domains.stream()
-                        .filter(rule -> covers(rule, domain))
-                        .mapToInt(String::length)
-                        .max()
-                        .orElse(0);
     }
 
     /**

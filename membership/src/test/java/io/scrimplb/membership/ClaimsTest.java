@@ -66,15 +66,13 @@ class ClaimsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            ''                  | ''      | true  | ''
-            *                   | 1-65535 | true  | ''
-            *                   | 8000-8009 | false | :8000-8009
-            b.test a.test b.test | 1-65535 | false | a.test,b.test
+            ''                  | ''      | true
+            *                   | 1-65535 | true
+            *                   | 8000-8009 | false
+            b.test a.test b.test | 1-65535 | false
             """)
-    void onlyAHolderWithoutLimitsActsForTheOperatorAndOthersCountByTheirLimits(
-            String domains, String ports, boolean operator, String tenant) {
-        assertThat(claims(domains, ports).isOperator()).isEqualTo(operator);
-        assertThat(claims(domains, ports).tenant()).isEqualTo(tenant);
+    void onlyAHolderWithoutLimitsMayUseAllRoutes(String domains, String ports, boolean all) {
+        assertThat(claims(domains, ports).allowsAllRoutes()).isEqualTo(all);
     }
 
     @ParameterizedTest
@@ -90,16 +88,6 @@ class ClaimsTest {
     void aHolderOfDomainsTakesAWholePortOnlyIfItIsNamedAndNotOneOfTheWeb(
             String domains, String ports, int port, boolean allowed) {
         assertThat(claims(domains, ports).allowsWholePort(port)).isEqualTo(allowed);
-    }
-
-    @Test
-    void theNarrowerRuleIsTheMoreSpecificOne() {
-        assertThat(List.of("other.test", "*", "* *.test", "*.b.test", "a.b.test"))
-                .map(domains -> claims(domains, "").specificity("a.b.test"))
-                .startsWith(0)
-                .isSorted()
-                .doesNotHaveDuplicates();
-        assertThat(claims("*", "").specificity("*")).isEqualTo(Claims.UNLIMITED.specificity("*"));
     }
 
     private static Claims claims(String domains, String ports) {

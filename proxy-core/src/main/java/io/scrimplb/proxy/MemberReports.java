@@ -5,7 +5,6 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.HealthState;
 import io.scrimplb.proxy.health.Hold;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
@@ -95,7 +94,7 @@ public final class MemberReports {
         });
     }
 
-    /** Returns the unqualified names of a member's paused or sleeping upstreams for which requests are waiting. */
+    /** Returns the names of a member's paused or sleeping upstreams for which requests are waiting. */
     public Set<String> awaited(String member) {
         CompiledSpec spec = current.get();
         Set<String> names = new HashSet<>();
@@ -113,7 +112,7 @@ public final class MemberReports {
     /**
      * For the given time, makes {@link #usage} report a waiting request for an upstream, so that the member starts it.
      *
-     * @param upstream the unqualified name
+     * @param upstream the name
      * @return the upstream's state on that member, or empty if it has no endpoint there
      */
     public synchronized Optional<WakeProgress> keepAwake(String member, String upstream, Duration time) {
@@ -190,8 +189,8 @@ public final class MemberReports {
      * Returns the role and the in-flight requests of each endpoint of a member. Wait for {@link #remainingWork} to
      * complete first, or requests that have only just started may be missed.
      *
-     * @param upstreams the unqualified names of the upstreams to include
-     * @return the usage by unqualified name, omitting upstreams in which the member has no endpoint
+     * @param upstreams the names of the upstreams to include
+     * @return the usage by name, omitting upstreams in which the member has no endpoint
      */
     public synchronized Map<String, UpstreamUsage> usage(String member, Set<String> upstreams) {
         CompiledSpec spec = applied;
@@ -207,7 +206,7 @@ public final class MemberReports {
                 .filter(endpoint -> upstreams.contains(upstreamOf(endpoint)))
                 .collect(Collectors.groupingBy(endpoint -> endpoint.key().upstream()))
                 .forEach((name, present) -> usage.put(
-                        UpstreamSpec.localName(name),
+                        name,
                         UpstreamUsage.of(
                                 spec.upstream(name),
                                 present,
@@ -220,7 +219,7 @@ public final class MemberReports {
      * Probes a member's standby endpoints (weight 0), which get no regular traffic to reveal faults. Endpoints that
      * have already accepted a connection are skipped. The results appear later in {@link #usage}.
      *
-     * @param upstreams the names of the upstreams to test, without the tenant qualifier
+     * @param upstreams the names of the upstreams to test
      */
     public void tryStandbys(String member, Set<String> upstreams) {
         current.get().endpointsOf(member).stream()
@@ -265,7 +264,7 @@ public final class MemberReports {
     }
 
     private static String upstreamOf(Endpoint endpoint) {
-        return UpstreamSpec.localName(endpoint.key().upstream());
+        return endpoint.key().upstream();
     }
 
     private static String nameOf(Endpoint endpoint) {
@@ -319,7 +318,7 @@ public final class MemberReports {
             String upstream = endpoint.key().upstream();
             boolean replaceable = state.health().outOfService() || hasOther(spec.upstream(upstream), member);
             if (!replaceable) {
-                needed.add(UpstreamSpec.localName(upstream));
+                needed.add(upstream);
             }
             int count = state.inFlight();
             boolean named = draining.contains(nameOf(endpoint));

@@ -18,7 +18,6 @@ import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -226,7 +225,7 @@ public final class ProxyEngine implements ProxyServer {
      * Forwards or fails the requests that wait for a member's application, after another proxy has tried to wake it.
      * Unlike {@link #apply}, this also works during a drain.
      *
-     * @param upstream the unqualified name
+     * @param upstream the name
      */
     public synchronized void endHold(String member, String upstream, WakeProgress outcome) {
         if (closed) {
@@ -237,9 +236,7 @@ public final class ProxyEngine implements ProxyServer {
             ProxySpec wanted = spec.withRouting(
                     spec.routes(),
                     spec.upstreams().stream()
-                            .map(one -> UpstreamSpec.localName(one.name()).equals(upstream)
-                                    ? outcome.applyTo(one, member)
-                                    : one)
+                            .map(one -> one.name().equals(upstream) ? outcome.applyTo(one, member) : one)
                             .toList());
             activate(wanted, compiled.next(wanted), listenerSpecs, CompiledSpec.trust(wanted, new ArrayList<>()));
         }

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
 /** Checks applications; see {@link Application} for the rules. */
 public final class ApplicationRules {
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
-    private static final Pattern QUALIFIED_NAME = Pattern.compile(NAME.pattern() + "@[a-z0-9._:-]{1,63}");
     private static final Pattern ENDPOINT =
             Pattern.compile("[A-Za-z0-9._:\\[\\]-]{1," + NamedEndpoint.MAX_NAME_CHARS + "}");
     private static final Pattern IDENTITY = Pattern.compile(NAME.pattern() + "(?:/" + ENDPOINT.pattern() + ")?");
@@ -46,11 +45,6 @@ public final class ApplicationRules {
         return IDENTITY.matcher(text).matches();
     }
 
-    /** Returns whether the string is the qualified name of a tenant's application, such as {@code blog@example.com}. */
-    public static boolean isQualifiedName(String name) {
-        return QUALIFIED_NAME.matcher(name).matches();
-    }
-
     /** Returns whether the string could be an IP address or a host name. */
     static boolean isAddress(String address) {
         return ADDRESS.matcher(address).matches();
@@ -59,8 +53,7 @@ public final class ApplicationRules {
     /** Returns a phrase that describes the first violated rule, or empty if the application is valid. */
     public static Optional<String> broken(Application application) {
         Branch branch = application.branch();
-        boolean ofTenant = branch != null && branch.tenant() != null;
-        if (!isName(application.name()) && !(ofTenant && isQualifiedName(application.name()))) {
+        if (!isName(application.name())) {
             return Optional.of("its name must be 1 to 64 letters, digits, '.', '_' or '-'");
         }
         Integer listenPort = application.listenPort();

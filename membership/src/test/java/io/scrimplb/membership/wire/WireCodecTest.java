@@ -303,26 +303,6 @@ class WireCodecTest {
     }
 
     @Test
-    void anAnnouncementThatAStateDirectoryHoldsKeepsEveryField() throws IOException {
-        String saved = """
-                {"v":1,"type":"knowledge","member":"%s","revision":3,"advertise-address":"10.0.0.9","leaving":true,"program":"1.0.0",
-                 "complete":true,"tunnel":"auto","applications":[{"name":"blog","domains":["a.test"],"paths":["/"],"listen-port":443,
-                 "application-port":80,"protocol":"h2c","version":"1","weight":7,
-                 "backend-tls":{"ca":["x"],"server-name":"b.test","insecure":false},"proxy-protocol":"v2",
-                 "hsts":{"max-age":5,"include-subdomains":true},"settings":["{}"],"compatible-with":["1.x"],
-                 "content":"c","substitutes":["index.html"],
-                 "rewrites":{"replacements":[{"from":"/a","to":"/b","of-all-paths":true}],"complete":true},
-                 "endpoint":{"name":"web","host":"172.17.0.2","network":"172.17.0.0/16"},
-                 "branch":{"path":["lb-a"],"endpoints":2,"weight":9,"state":"fit","tenant":{"domains":["a.test"],"ports":[]}}}],
-                 "claims":{"domains":["*"],"ports":["1-2"],"addresses":["10.0.0.0/24"]},"address":"10.0.0.7"}
-                """.formatted(ID);
-
-        byte[] again = codec.encode(((DecodedMessage.Understood) decode(saved)).message());
-
-        assertThat(new JsonTrees().readTree(again)).isEqualTo(new JsonTrees().readTree(saved));
-    }
-
-    @Test
     void unknownFieldsAreIgnored() {
         DecodedMessage decoded = decode("{\"v\":1,\"type\":\"announcement\",\"revision\":1,\"mood\":{\"good\":[1,2]},"
                 + "\"applications\":[{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"health\":{}}]}");

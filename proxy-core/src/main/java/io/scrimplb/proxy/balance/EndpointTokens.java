@@ -3,7 +3,6 @@ package io.scrimplb.proxy.balance;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.spec.CookieSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
@@ -60,7 +59,7 @@ public final class EndpointTokens {
 
     /** Returns the default name of an application's sticky cookie. */
     public static String cookie(String application) {
-        return "scrimp-" + UpstreamSpec.localName(application);
+        return "scrimp-" + application;
     }
 
     /**

@@ -28,7 +28,7 @@ final class HashBalancer implements Balancer {
 
     /**
      * The table that maps hashes to endpoints, built on demand. Each table takes 64 KiB. The reference is soft, so that
-     * a tenant with many applications cannot fill the heap with tables.
+     * many applications cannot fill the heap with tables.
      */
     private volatile SoftReference<MaglevTable> table = new SoftReference<>(null);
 

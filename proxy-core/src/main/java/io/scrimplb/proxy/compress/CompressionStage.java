@@ -21,7 +21,6 @@ public final class CompressionStage implements ResponseStage {
     private static final String ETAG = "ETag";
 
     private final Compressors compressors;
-    private final String tenant;
     private final List<ContentCoding> accepted;
 
     /**
@@ -35,13 +34,11 @@ public final class CompressionStage implements ResponseStage {
     /**
      * Prepares to compress the response to {@code request}.
      *
-     * @param tenant the tenant to charge for the compression
      * @param edits receives changes to the request headers. The changes restore the application's original ETags, so
      *     that {@code W/"a-gzip"} becomes {@code "a"}
      */
-    public CompressionStage(Compressors compressors, String tenant, RequestHead request, HeaderEdits edits) {
+    public CompressionStage(Compressors compressors, RequestHead request, HeaderEdits edits) {
         this.compressors = compressors;
-        this.tenant = tenant;
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
         List<ContentCoding> all = List.of(ContentCoding.values());
@@ -98,7 +95,7 @@ public final class CompressionStage implements ResponseStage {
         if (status == 206 || status == 304) {
             return;
         }
-        Compressor compressor = compressors.open(accepted, tenant, response.contentLength());
+        Compressor compressor = compressors.open(accepted, response.contentLength());
         if (compressor != null && response.transformBody(compressor)) {
             response.edit(compressor.coding().header());
             tag.map(own -> EntityTags.compressed(own, compressor.coding()))

@@ -21,7 +21,6 @@ final class Compressor implements BodyTransformer {
     private final ContentCoding coding;
     private final Encoder encoder;
     private final CompressionBudget budget;
-    private final String tenant;
     private final byte[] piece;
 
     /** Whether this compressor still holds its memory and is compressing. */
@@ -33,11 +32,10 @@ final class Compressor implements BodyTransformer {
      * @param budget the compression budget. The caller must already have reserved this compressor's memory
      * @param piece a scratch buffer, whose contents need not survive between calls
      */
-    Compressor(ContentCoding coding, Encoder encoder, CompressionBudget budget, String tenant, byte[] piece) {
+    Compressor(ContentCoding coding, Encoder encoder, CompressionBudget budget, byte[] piece) {
         this.coding = coding;
         this.encoder = encoder;
         this.budget = budget;
-        this.tenant = tenant;
         this.piece = piece;
     }
 
@@ -53,7 +51,7 @@ final class Compressor implements BodyTransformer {
             data.get(piece, 0, length);
             encoder.write(piece, length, out);
             unflushed = true;
-            if (active && !budget.hasTime(tenant, charge(start, length))) {
+            if (active && !budget.hasTime(charge(start, length))) {
                 flush(out);
                 encoder.storeFromNowOn();
                 release();
@@ -81,7 +79,7 @@ final class Compressor implements BodyTransformer {
     /** Charges the elapsed time to the budget and returns the current time. */
     private long charge(long startNanos, int bytes) {
         long now = System.nanoTime();
-        budget.spend(tenant, Math.min(now - startNanos, MAX_NANOS_PER_CALL + bytes * MAX_NANOS_PER_BYTE), now);
+        budget.spend(Math.min(now - startNanos, MAX_NANOS_PER_CALL + bytes * MAX_NANOS_PER_BYTE), now);
         return now;
     }
 
@@ -99,7 +97,7 @@ final class Compressor implements BodyTransformer {
     private void release() {
         if (active) {
             active = false;
-            budget.release(tenant, coding.stateBytes(), System.nanoTime());
+            budget.release(coding.stateBytes());
         }
     }
 }

@@ -54,17 +54,16 @@ public final class Compressors {
      * @return the compressor, or null if the response must be sent uncompressed
      */
     @Nullable
-    Compressor open(List<ContentCoding> accepted, String tenant, long length) {
+    Compressor open(List<ContentCoding> accepted, long length) {
         long now = System.nanoTime();
-        if (accepted.isEmpty() || shortOfMemory.getAsBoolean() || !budget.hasTime(tenant, now)) {
+        if (accepted.isEmpty() || shortOfMemory.getAsBoolean() || !budget.hasTime(now)) {
             return null;
         }
         for (ContentCoding coding : accepted) {
-            if ((coding != ContentCoding.ZSTD || ZstdEncoder.isAvailable())
-                    && budget.reserve(tenant, coding.stateBytes(), now)) {
+            if ((coding != ContentCoding.ZSTD || ZstdEncoder.isAvailable()) && budget.reserve(coding.stateBytes())) {
                 Encoder encoder =
                         coding == ContentCoding.ZSTD ? new ZstdEncoder(length, output) : new GzipEncoder(output);
-                return new Compressor(coding, encoder, budget, tenant, input);
+                return new Compressor(coding, encoder, budget, input);
             }
         }
         return null;

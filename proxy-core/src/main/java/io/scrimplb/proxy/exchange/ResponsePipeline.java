@@ -120,7 +120,7 @@ final class ResponsePipeline implements ResponseStage.Response {
      */
     void compress(CompressSpec spec, RequestHead request, HeaderEdits requestEdits) {
         if (compression == null) {
-            compression = new CompressionStage(resources.compressors(), spec.tenant(), request, requestEdits);
+            compression = new CompressionStage(resources.compressors(), request, requestEdits);
         }
         if (!spec.on()) {
             compression.forbid();

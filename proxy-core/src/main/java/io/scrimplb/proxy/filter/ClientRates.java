@@ -1,19 +1,16 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.spec.RateLimitSpec;
-import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the token buckets for all rate limits of a proxy. Each tenant has its own table, so tenants cannot evict each
- * other's clients. Thread-safe, except for {@link #newLimit} and {@link #use}.
+ * Holds the token buckets for all rate limits of a proxy. Thread-safe, except for {@link #newLimit} and {@link #use}.
  *
  * <p>To enforce limits across the cluster, load balancers {@linkplain #report report} their request counts to each
  * other. A report can overdraw a bucket, making the client wait longer.
@@ -25,15 +22,12 @@ public final class ClientRates {
     public static final Duration REPORT_PERIOD = Duration.ofMillis(100);
 
     /**
-     * Maximum number of clients in one usage report to the other load balancers. Half of the entries are reserved for
-     * the operator's rate limits.
+     * Maximum number of clients in one usage report to the other load balancers.
      */
     public static final int MAX_REPORTED = 1024;
 
     /** Maximum number of clients tracked at once. Beyond this, the least active clients are evicted. */
     private static final int CLIENTS = 65_536;
-
-    private static final int CLIENTS_OF_TENANT = 8_192;
 
     /** The buffer for unreported usage has 1/16 as many entries as the token bucket table. */
     private static final int UNREPORTED_PART = 16;
@@ -46,23 +40,14 @@ public final class ClientRates {
      */
     public record Usage(long limit, long client, int requests) {}
 
-    /**
-     * The token buckets of one tenant's rate limits, and the usage that has yet to be reported to other load balancers.
-     *
-     * @param tenant the tenant's name, or empty for the limits that belong to no tenant
-     */
-    record Table(String tenant, TokenBuckets buckets, UnreportedUsage unreported) {}
+    /** The token buckets, and the usage that has yet to be reported to other load balancers. */
+    record Table(TokenBuckets buckets, UnreportedUsage unreported) {}
 
-    private record InForce(Map<Long, RateLimit> limits, List<Table> tables) {}
-
-    /**
-     * The token bucket tables by tenant. Only the rate limits hold strong references, so a table is garbage collected
-     * once no rate limit uses it.
-     */
-    private final Map<String, WeakReference<Table>> tables = new HashMap<>();
+    /** Allocated for the first rate limit. */
+    private volatile @Nullable Table table;
 
     private volatile SecretHash hash = new SecretHash(new SplittableRandom());
-    private volatile InForce inForce = new InForce(Map.of(), List.of());
+    private volatile Map<Long, RateLimit> inForce = Map.of();
     private volatile Runnable changed = () -> {};
     private volatile int others;
 
@@ -100,17 +85,10 @@ public final class ClientRates {
         return new RateLimit(place, spec, this, hash);
     }
 
-    Table table(String tenant) {
-        WeakReference<Table> known = tables.get(tenant);
-        Table table = known == null ? null : known.get();
+    Table table() {
         if (table == null) {
-            tables.values().removeIf(gone -> gone.refersTo(null));
-            int clients = tenant.isEmpty() ? CLIENTS : CLIENTS_OF_TENANT;
             table = new Table(
-                    tenant,
-                    new TokenBuckets(clients, System.nanoTime()),
-                    new UnreportedUsage(clients / UNREPORTED_PART));
-            tables.put(tenant, new WeakReference<>(table));
+                    new TokenBuckets(CLIENTS, System.nanoTime()), new UnreportedUsage(CLIENTS / UNREPORTED_PART));
         }
         return table;
     }
@@ -120,15 +98,14 @@ public final class ClientRates {
         boolean had = hasLimits();
         Map<Long, RateLimit> byId = new HashMap<>();
         limits.forEach(limit -> byId.put(limit.id(), limit));
-        inForce = new InForce(
-                byId, limits.stream().map(RateLimit::table).distinct().toList());
+        inForce = byId;
         if (had != hasLimits()) {
             changed.run();
         }
     }
 
     public boolean hasLimits() {
-        return !inForce.limits().isEmpty();
+        return !inForce.isEmpty();
     }
 
     /**
@@ -136,26 +113,7 @@ public final class ClientRates {
      * {@link #MAX_REPORTED} clients. Must not be called concurrently.
      */
     public List<Usage> report() {
-        record Waiting(UnreportedUsage usage, int clients) {}
-        List<Table> all = inForce.tables();
-        List<Waiting> tenants = all.stream()
-                .filter(table -> !table.tenant().isEmpty())
-                .map(table -> new Waiting(table.unreported(), table.unreported().size()))
-                .filter(waiting -> waiting.clients() > 0)
-                .sorted(Comparator.comparingInt(Waiting::clients))
-                .toList();
-        List<Usage> report = new ArrayList<>();
-        // Give each tenant an equal share of the space in the report. Tenants with fewer clients go first, so that
-        // their unused space passes to the remaining tenants.
-        for (int i = 0; i < tenants.size(); i++) {
-            report.addAll(tenants.get(i).usage().take((MAX_REPORTED / 2 - report.size()) / (tenants.size() - i)));
-        }
-        for (Table table : all) {
-            if (table.tenant().isEmpty()) {
-                report.addAll(table.unreported().take(MAX_REPORTED - report.size()));
-            }
-        }
-        return report;
+        return hasLimits() ? table().unreported().take(MAX_REPORTED) : List.of();
     }
 
     /**
@@ -164,7 +122,7 @@ public final class ClientRates {
      * @param nowNanos the current {@link System#nanoTime()}
      */
     public void charge(List<Usage> report, long nowNanos) {
-        Map<Long, RateLimit> limits = inForce.limits();
+        Map<Long, RateLimit> limits = inForce;
         for (Usage usage : report) {
             RateLimit limit = limits.get(usage.limit());
             if (limit != null && usage.requests() > 0) {

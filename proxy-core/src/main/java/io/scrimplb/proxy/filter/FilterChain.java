@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class FilterChain {
     /**
      * Maximum number of header changes in the filters of one route. Each change costs time on every request, so without
-     * a limit a tenant could slow down the proxy.
+     * a limit one application could slow down the proxy.
      */
     static final int MAX_HEADER_EDITS = 100;
 

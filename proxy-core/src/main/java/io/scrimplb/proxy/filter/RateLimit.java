@@ -52,7 +52,7 @@ public final class RateLimit {
         }
         byte[] name = (place + spec).getBytes(StandardCharsets.UTF_8);
         this.rates = rates;
-        this.table = rates.table(spec.tenant());
+        this.table = rates.table();
         this.hash = hash;
         this.id = hash.of(name, 0, name.length, 0);
         this.intervalNanos = spec.per().toNanos() / spec.requests();
@@ -63,10 +63,6 @@ public final class RateLimit {
     /** Returns the limit's ID, which is the same on all load balancers. */
     long id() {
         return id;
-    }
-
-    ClientRates.Table table() {
-        return table;
     }
 
     /** Identifies a client by its IPv4 address or its IPv6 network. */

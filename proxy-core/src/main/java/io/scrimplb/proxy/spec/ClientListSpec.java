@@ -13,11 +13,6 @@ public sealed interface ClientListSpec extends FilterSpec permits AllowSpec, Den
     /** Returns the entries: CIDR ranges, single addresses and external lists. */
     List<String> networks();
 
-    /** Returns the tenant whose limits apply to the host names, or an empty string for the operator. */
-    String tenant();
-
-    ClientListSpec withTenant(String tenant);
-
     @Override
     default Protection protection() {
         return Protection.ACCESS;

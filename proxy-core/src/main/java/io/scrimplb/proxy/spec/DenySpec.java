@@ -3,17 +3,8 @@ package io.scrimplb.proxy.spec;
 import java.util.List;
 
 /** Rejects clients in the given networks with a 403. */
-public record DenySpec(List<String> networks, String tenant) implements ClientListSpec {
+public record DenySpec(List<String> networks) implements ClientListSpec {
     public DenySpec {
         networks = List.copyOf(networks);
-    }
-
-    public DenySpec(List<String> networks) {
-        this(networks, "");
-    }
-
-    @Override
-    public DenySpec withTenant(String tenant) {
-        return new DenySpec(networks, tenant);
     }
 }

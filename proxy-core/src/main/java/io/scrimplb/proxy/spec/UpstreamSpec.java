@@ -39,14 +39,6 @@ public record UpstreamSpec(
         this(name, policy, endpoints, connection, HealthSpec.DEFAULT, QueueSpec.DEFAULT, List.of(), SplitSpec.NONE);
     }
 
-    /**
-     * Returns the unqualified name that members use for an upstream, such as {@code blog} for {@code blog@example.com}.
-     */
-    public static String localName(String name) {
-        int qualifier = name.indexOf('@');
-        return qualifier < 0 ? name : name.substring(0, qualifier);
-    }
-
     /** Creates an upstream without endpoints, whose requests are answered by a {@code Responder} or another filter. */
     public static UpstreamSpec local(String name, FilterSpec... filters) {
         return new UpstreamSpec(name, BalancePolicy.ROUND_ROBIN, List.of()).with(filters);

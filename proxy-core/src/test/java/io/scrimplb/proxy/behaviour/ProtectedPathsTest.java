@@ -657,7 +657,7 @@ class ProtectedPathsTest {
         assertThat(outcome("/assets/none")).isEqualTo("403");
     }
 
-    /** A tenant chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
+    /** A limited backend chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
     @ParameterizedTest
     @CsvSource({"4, 1", "5, 2", "1000, 2"})
     void withManyIndexFilesTheEndpointIsAskedWhichOneAnswers(int names, int requests) throws IOException {

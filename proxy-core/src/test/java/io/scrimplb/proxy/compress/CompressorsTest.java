@@ -64,10 +64,10 @@ final class CompressorsTest {
         CompressionBudget budget = new CompressionBudget(() -> PLENTY, System.nanoTime());
         Compressors compressors = new Compressors(budget, () -> false);
         Compressor compressor =
-                Objects.requireNonNull(compressors.open(List.of(coding), "", lengthKnown ? content.length : -1));
+                Objects.requireNonNull(compressors.open(List.of(coding), lengthKnown ? content.length : -1));
 
         compressor.transform(ByteBuffer.wrap(content, 0, 300_000), out);
-        budget.spend("", AN_HOUR, System.nanoTime());
+        budget.spend(AN_HOUR, System.nanoTime());
         compressor.transform(ByteBuffer.wrap(content, 300_000, 300_000), out);
         assertThat(compressor.heldBytes()).isZero();
         compressor.flush(out);
@@ -80,7 +80,7 @@ final class CompressorsTest {
                 coding == ContentCoding.ZSTD ? new ZstdInputStream(encoded) : new GZIPInputStream(encoded)) {
             assertThat(in.readAllBytes()).isEqualTo(content);
         }
-        assertThat(compressors.open(BOTH, "", -1)).isNull();
+        assertThat(compressors.open(BOTH, -1)).isNull();
     }
 
     @Test
@@ -88,32 +88,27 @@ final class CompressorsTest {
         long room = ContentCoding.ZSTD.stateBytes() + ContentCoding.GZIP.stateBytes();
         Compressors compressors = new Compressors(new CompressionBudget(() -> room, System.nanoTime()), () -> false);
 
-        Compressor first = Objects.requireNonNull(compressors.open(BOTH, "", -1));
+        Compressor first = Objects.requireNonNull(compressors.open(BOTH, -1));
         assertThat(first.coding()).isEqualTo(ContentCoding.ZSTD);
-        assertThat(compressors.open(BOTH, "", -1))
-                .extracting(Compressor::coding)
-                .isEqualTo(ContentCoding.GZIP);
-        assertThat(compressors.open(BOTH, "", -1)).isNull();
+        assertThat(compressors.open(BOTH, -1)).extracting(Compressor::coding).isEqualTo(ContentCoding.GZIP);
+        assertThat(compressors.open(BOTH, -1)).isNull();
         first.close();
 
-        assertThat(compressors.open(BOTH, "", -1))
-                .extracting(Compressor::coding)
-                .isEqualTo(ContentCoding.ZSTD);
+        assertThat(compressors.open(BOTH, -1)).extracting(Compressor::coding).isEqualTo(ContentCoding.ZSTD);
     }
 
     @Test
     void nothingIsCompressedWhileConnectionsNeedTheMemory() {
-        assertThat(new Compressors(new CompressionBudget(() -> PLENTY, System.nanoTime()), () -> true)
-                        .open(BOTH, "", -1))
+        assertThat(new Compressors(new CompressionBudget(() -> PLENTY, System.nanoTime()), () -> true).open(BOTH, -1))
                 .isNull();
     }
 
-    /** Lets an owner compress whenever it may, for some simulated time. Returns the milliseconds that it got. */
-    private static int greedy(CompressionBudget budget, String tenant, int millis) {
+    /** Compresses whenever the budget allows, for some simulated time. Returns the milliseconds that it got. */
+    private static int greedy(CompressionBudget budget, int millis) {
         int used = 0;
         for (long now = 0; now < millis * MILLISECOND; now += MILLISECOND) {
-            if (budget.hasTime(tenant, now)) {
-                budget.spend(tenant, MILLISECOND, now);
+            if (budget.hasTime(now)) {
+                budget.spend(MILLISECOND, now);
                 used++;
             }
         }
@@ -121,27 +116,7 @@ final class CompressorsTest {
     }
 
     @Test
-    void compressionTakesHalfOfTheTimeAndATenantAnEighth() {
-        assertThat(greedy(new CompressionBudget(() -> PLENTY, 0), "", 80_000)).isBetween(40_000, 41_001);
-        assertThat(greedy(new CompressionBudget(() -> PLENTY, 0), "a.test", 80_000))
-                .isBetween(10_000, 10_501);
-    }
-
-    @Test
-    void aTenantThatHasUsedItsShareTakesNothingFromOthers() {
-        CompressionBudget budget = new CompressionBudget(() -> 100, 0);
-
-        budget.spend("a.test", CompressionBudget.BURST_NANOS / 2, 0);
-        assertThat(budget.hasTime("a.test", 0)).isFalse();
-        assertThat(budget.hasTime("b.test", 0)).isTrue();
-        budget.spend("b.test", CompressionBudget.BURST_NANOS / 4, 0);
-        assertThat(budget.hasTime("c.test", 0)).isFalse();
-        assertThat(budget.hasTime("", 0)).isTrue();
-
-        assertThat(budget.reserve("a.test", 50, 0)).isTrue();
-        assertThat(budget.reserve("a.test", 1, 0)).isFalse();
-        assertThat(budget.reserve("b.test", 25, 0)).isTrue();
-        assertThat(budget.reserve("c.test", 1, 0)).isFalse();
-        assertThat(budget.reserve("", 25, 0)).isTrue();
+    void compressionTakesHalfOfTheTime() {
+        assertThat(greedy(new CompressionBudget(() -> PLENTY, 0), 80_000)).isBetween(40_000, 41_001);
     }
 }

@@ -107,23 +107,6 @@ final class FilterChainTest {
     }
 
     @Test
-    void aTenantsClientsDoNotPushOutThoseOfOthers() {
-        ClientRates rates = new ClientRates();
-        long now = System.nanoTime();
-        long minute = Duration.ofMinutes(1).toNanos();
-        List<TokenBuckets> others =
-                List.of(rates.table("").buckets(), rates.table("shop.test").buckets());
-        others.forEach(table -> table.take(42, minute, 1, now));
-
-        for (long client = 100; client < 300_000; client++) {
-            rates.table("evil.test").buckets().take(client, 60 * minute, 1, now);
-        }
-
-        assertThat(others)
-                .allSatisfy(table -> assertThat(table.take(42, minute, 1, now)).isPositive());
-    }
-
-    @Test
     void theRewrittenFormsOfProtectedPathsAreLimitedInSize() {
         List<String> none = List.of();
         List<String> paths = IntStream.range(0, 500).mapToObj(i -> "/" + i).toList();

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.junit.jupiter.api.Test;
 
-/** Chains and authorities that strangers, clients and tenants have made to get in, or to keep the event loop busy. */
+/** Chains and authorities that strangers, clients and limited backends have made to get in, or to keep the event loop busy. */
 final class ClientTrustTest {
     private static final byte[] PLAIN = {};
 

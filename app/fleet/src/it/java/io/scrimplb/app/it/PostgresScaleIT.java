@@ -90,46 +90,6 @@ class PostgresScaleIT {
         database.stop();
         balancer.start(HEAP);
         Figures.tell("first answer after a restart without the database", Waiting.routed(listen, last, "0"));
-
-        balancer.process().kill();
-        balancer.process().awaitExit();
-        database.start();
-        refusesWhatDoesNotFit(database, balancer, listen);
-    }
-
-    private static void refusesWhatDoesNotFit(PostgresServer database, DatabaseBalancer balancer, int listen)
-            throws Exception {
-        String room = "do not fit into the memory of this load balancer, which has room for 900; raise limits.memory";
-        Scrimp small = balancer.start("-Xmx32m");
-        small.awaitExit();
-        assertThat(small.stderr()).anyMatch(line -> line.contains(APPLICATIONS + " static backends " + room));
-
-        database.psql("scrimp_owner", "DELETE FROM scrimp.documents WHERE substr(name, 4)::int > 900");
-        balancer.start("-Xmx32m");
-        Waiting.routed(listen, "app900.test", "0");
-        String content = "{\"addresses\": [\"127.0.0.1:1\"], \"domains\": [\"more.test\"]}";
-        assertThat(balancer.send("PUT", "static-backends/more", content).body())
-                .contains("901 static backends " + room);
-
-        database.psql(
-                "scrimp_owner", "INSERT INTO scrimp.documents VALUES ('static-backends', 'more', '" + content + "')");
-        balancer.process().awaitLog("901 static backends " + room);
-        Waiting.routed(listen, "app900.test", "0");
-
-        // Other changes still apply, also after a restart.
-        String rename = "UPDATE scrimp.documents SET content = (SELECT content FROM scrimp.documents"
-                + " WHERE name = 'app900') || '{\"domains\": [\"%s\"]}' WHERE name = '%s'";
-        database.psql("scrimp_owner", rename.formatted("more.test", "more"));
-        database.psql("scrimp_owner", rename.formatted("renamed.test", "app899"));
-        Waiting.routed(listen, "renamed.test", "0");
-        balancer.process().term();
-        balancer.process().awaitExit();
-        balancer.start("-Xmx32m");
-        Waiting.routed(listen, "renamed.test", "0");
-        assertThat(HttpClientConnection.get(listen, "more.test", "/").status()).isEqualTo(404);
-
-        balancer.send("DELETE", "static-backends/app898", "");
-        Waiting.routed(listen, "more.test", "0");
     }
 
     private static Duration processorTime(Scrimp process) {

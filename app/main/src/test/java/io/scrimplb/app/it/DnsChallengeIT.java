@@ -45,11 +45,11 @@ class DnsChallengeIT {
         Dig dig = knot.start(rig, List.of(), directory);
         Admin admin = start(
                 acme(knot.port(), knot.port(), provider(knot), "example.com", "*.example.com", "*.moved.example.com"));
-        startTenant("*.tenant.example.com");
+        startLimitedBackend("*.guest.example.com");
 
         awaitCertificates(admin, "example.com", "*.example.com", "*.moved.example.com");
         Waiting.until(
-                "the tenant's alias is refused",
+                "the limited backend's alias is refused",
                 () -> admin.status()
                         .toString()
                         .contains("is a CNAME for victim.example.com, which is outside the domains"));
@@ -149,7 +149,7 @@ class DnsChallengeIT {
         return new Admin(balancer.adminAddress().orElseThrow().getPort());
     }
 
-    private void startTenant(String domain) throws Exception {
+    private void startLimitedBackend(String domain) throws Exception {
         JoinToken token = JoinToken.create(
                 secret,
                 Role.BACKEND,

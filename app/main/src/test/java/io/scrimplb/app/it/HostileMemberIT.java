@@ -54,7 +54,7 @@ class HostileMemberIT {
     /** Between two announcements of one hostile member. */
     private static final long PAUSE_MILLIS = TestSize.of(250, 50);
 
-    /** Domains of each member's token; none means any. All are tenants, because their ports are limited. */
+    /** Domains of each member's token; none means any. Their ports are limited. */
     private static final List<List<String>> TOKENS =
             List.of(List.of("*.example.com"), List.of("*.example.com", "*.example.org"), List.of());
 

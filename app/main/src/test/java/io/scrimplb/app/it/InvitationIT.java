@@ -118,23 +118,23 @@ class InvitationIT {
         fabric.server("lb2", 2);
         start("lb1", "lb").awaitLog("load balancer ready");
         start("lb2", "lb", "--join", invite("lb1", "lb2", "--role", "lb")).awaitLog("load balancer ready");
-        for (String host : List.of("web", "tenant")) {
+        for (String host : List.of("web", "guest")) {
             fabric.server(host, 10 + host.length());
             rig.applications(HomeServer.class, fabric, host, "127.0.0.1", "8081");
             backend(host, "--join", invite("lb2", host, "--domains", host + ".test"));
         }
-        served("lb1", "web", "tenant");
-        served("lb2", "web", "tenant");
+        served("lb1", "web", "guest");
+        served("lb2", "web", "guest");
 
         stop("lb1 lb");
         stop("web backend");
-        command("lb2", "revoke", "tenant");
+        command("lb2", "revoke", "guest");
         assertThat(command("lb2", "secret", "rotate")).containsPattern("offline and will get the new secret.*web");
         start("lb1", "lb");
         backend("web");
         served("lb1", "web");
         served("lb2", "web");
-        Waiting.promptly("the tenant is out there too", () -> !isServed("lb1", "tenant"));
+        Waiting.promptly("the limited backend is out there too", () -> !isServed("lb1", "guest"));
 
         assertThat(command("lb1", "revoke", "lb2")).contains("Revoked lb2", "has a new secret");
         assertThat(isServed("lb1", "web", PATIENCE)).isTrue();

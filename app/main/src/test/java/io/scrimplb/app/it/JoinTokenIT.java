@@ -88,53 +88,6 @@ class JoinTokenIT {
                 () -> answer("good.example.com", "/").equals("guest"));
     }
 
-    @Test
-    void requestsOfOthersStayTheirs() throws Exception {
-        rig.applications(fabric, "owner", "shop=8081", "tenants=8082");
-        rig.applications(fabric, "guest", "evil=8081");
-        Scrimp owner = rig.scrimp(
-                        "backend",
-                        "--join",
-                        fabric.address(1),
-                        "--app",
-                        "shop=8081,shop.example.com@" + LISTEN,
-                        "--app",
-                        "tenants=8082,*.tenants.example.com@" + LISTEN)
-                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
-                .under(fabric.on("owner"))
-                .start();
-        owner.awaitLog("joined the cluster");
-        Waiting.until("served", () -> answer("shop.example.com", "/").equals("shop"));
-        Path file = directory.resolve("scrimp.json");
-        Files.writeString(file, """
-                {"backend-config": {"applications": [
-                  {"name": "login", "application-port": 8081, "listen-port": 8080,
-                   "domains": ["shop.example.com"], "paths": ["/login", "/.well-known/acme-challenge"]},
-                  {"name": "bank", "application-port": 8081, "listen-port": 8080, "domains": ["bank.tenants.example.com"]},
-                  {"name": "shop", "application-port": 8081, "listen-port": 8080, "domains": ["shop.example.com"]},
-                  {"name": "own", "application-port": 8081, "listen-port": 8080, "domains": ["own.example.com"]}]}}
-                """);
-        Scrimp guest = rig.scrimp("backend", "-c", file.toString(), "--join", fabric.address(1))
-                .environment("SCRIMP_JOIN_TOKEN", token)
-                .under(fabric.on("guest"))
-                .start();
-
-        Waiting.until(
-                "its own name is served", () -> answer("own.example.com", "/").equals("evil"));
-        for (int i = 0; i < 20; i++) {
-            assertThat(answer("shop.example.com", "/login")).isEqualTo("shop");
-            assertThat(answer("shop.example.com", "/.well-known/acme-challenge/x"))
-                    .isNotEqualTo("evil");
-            assertThat(answer("bank.tenants.example.com", "/")).isEqualTo("tenants");
-        }
-        guest.awaitLog(
-                line -> line.contains("application shop of the operator already uses"), "why it does not get /login");
-        lb.awaitLog(
-                line -> line.contains("application login")
-                        && line.contains("application shop of the operator already uses"),
-                "the same");
-    }
-
     /** 440 applications, 100 domains and 20 paths each, once ended a load balancer with four times that heap. */
     @Test
     void anAnnouncementThatIsAsBigAsCanBeEndsNothing() throws Exception {

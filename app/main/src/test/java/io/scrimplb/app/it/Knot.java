@@ -33,7 +33,7 @@ record Knot(String address, int port) {
             alias 60 CNAME lb
             _acme-challenge 60 TXT kept
             _acme-challenge.moved 60 CNAME proof
-            _acme-challenge.tenant 60 CNAME victim
+            _acme-challenge.guest 60 CNAME victim
             """);
         Path config =
                 Files.writeString(directory.resolve("knot.conf"), """

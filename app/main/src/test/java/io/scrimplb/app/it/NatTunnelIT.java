@@ -154,7 +154,7 @@ class NatTunnelIT {
                 "PATCH",
                 "-d",
                 everybody,
-                "127.0.0.1:9494/api/v1/config/applications/db@:8500");
+                "127.0.0.1:9494/api/v1/config/applications/db");
         Waiting.until("the warning ends", () -> !status("lb2").contains("open to all"));
         assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT 1", overTcp))
                 .isEqualTo("1\n");

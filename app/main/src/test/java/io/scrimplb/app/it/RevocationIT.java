@@ -121,8 +121,8 @@ class RevocationIT {
     }
 
     @Test
-    void aTenantThatIsLeftOutOfAChangeOfTheSecretByHandLosesWhatWasSaved() throws Exception {
-        Backend tenant = backend(
+    void aLimitedBackendThatIsLeftOutOfAChangeOfTheSecretByHandLosesWhatWasSaved() throws Exception {
+        Backend guest = backend(
                 "shop", config -> config.put("join-token", token(secret, "shop").reveal()));
         announce(apiToken(secret, "blog"));
         served("shop");
@@ -130,14 +130,14 @@ class RevocationIT {
 
         restart(next, secret);
         Waiting.until(
-                "the tenant has joined",
+                "the limited backend has joined",
                 () -> admin("GET", "machines", "", ADMIN_TOKEN).body().contains("old-secret"));
         served("shop");
         served("blog");
         restart(next, null);
 
         assertNothingIsRouted();
-        tenant.close();
+        guest.close();
     }
 
     @Test

@@ -126,10 +126,6 @@ public final class Bans implements Feature {
 
     /**
      * Counts a failed login towards an automatic ban. Thread-safe and non-blocking.
-     *
-     * <p>Call this only for logins that the operator configured. Otherwise, a malicious tenant could get its visitors
-     * banned from every site.
-     *
      * @param client the client address as seen by the request's filters
      */
     public void failedLogin(InetAddress client) {

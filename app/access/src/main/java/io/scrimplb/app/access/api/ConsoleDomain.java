@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Serves the web console at its public domain. No backend is involved: the console's route has a chain of proxy filters
@@ -73,10 +72,9 @@ public final class ConsoleDomain implements AutoCloseable {
         List<FilterSpec> filters = new ArrayList<>(upstream.filters());
         filters.add(RATE);
         login.ifPresent(used -> {
-            filters.add(0, new AuthGuardSpec(used.headers(), List.of(), Set.of(), List.of(used), false));
+            filters.add(0, new AuthGuardSpec(used.headers(), List.of(), false, List.of(used)));
             // Let every authenticated user through this filter. The console checks the user's role later.
-            var scope = new AuthSpec.Scope("", true, login);
-            var anybody = new AuthSpec(Map.of(), used.name(), List.of(AuthSpec.EVERYBODY), List.of(), scope);
+            var anybody = new AuthSpec(Map.of(), used.name(), List.of(AuthSpec.EVERYBODY), List.of(), login);
             filters.add(new ConditionalSpec(AT_LOGIN, List.of(), anybody));
         });
         filters.add(new HeadersSpec(

@@ -3,7 +3,6 @@ package io.scrimplb.app.access.auth;
 import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.net.InetAddress;
 import java.util.List;
@@ -28,18 +27,4 @@ public record AuthContext(
         Supplier<Logouts> openLogouts,
         Metrics metrics,
         Consumer<InetAddress> failedLogin,
-        Runnable bindAgain) {
-
-    /**
-     * Counts a failed login towards an automatic ban of the client, provided that the operator configured the login
-     * rule.
-     *
-     * <p>Rules configured by tenants do not count, because a ban applies to all sites. A tenant could otherwise get its
-     * visitors banned everywhere by rejecting their logins.
-     */
-    public void failed(AuthSpec rule, InetAddress client) {
-        if (rule.scope().byOperator()) {
-            failedLogin.accept(client);
-        }
-    }
-}
+        Runnable bindAgain) {}

@@ -20,8 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,13 +63,6 @@ public final class AuthFilters implements AutoCloseable {
                         .toList()));
         filters = next;
         logins.values().forEach(login -> upstreams.addAll(login.upstreams(spec.upstreams())));
-        if (passwords != null) {
-            passwords.retain(next.keySet().stream()
-                    .flatMap(value -> value instanceof AuthSpec rule
-                            ? Stream.of(rule.scope().tenant())
-                            : Stream.empty())
-                    .collect(Collectors.toSet()));
-        }
         return spec.withRouting(LoginRoutes.add(spec.routes(), upstreams), upstreams);
     }
 
@@ -111,7 +102,7 @@ public final class AuthFilters implements AutoCloseable {
         if (rule.login().isEmpty()) {
             return new PasswordFilter(rule, checks());
         }
-        LoginConfig config = rule.scope().login().orElse(null);
+        LoginConfig config = rule.service().orElse(null);
         return config == null ? new Unusable() : new LoginFilter(rule, config, login(config));
     }
 

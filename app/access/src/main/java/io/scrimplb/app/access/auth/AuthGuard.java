@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Removes headers that an application must not see: forged identity headers, and session cookies and passwords meant
- * for other tenants or the operator. The removal affects only the forwarded request, so the filters that run after this
+ * for a login service. The removal affects only the forwarded request, so the filters that run after this
  * one can still read these headers.
  *
  * <p>This filter also dispatches requests for login paths, such as an OIDC callback.
@@ -105,10 +105,9 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
             request.editRequest(kept.isEmpty() ? NO_COOKIES : HeaderEdit.set("Cookie", kept));
         }
 
-        if (!spec.users().isEmpty()) {
+        if (spec.hidesPassword()) {
             for (String value : head.values(BasicCredentials.HEADER)) {
-                BasicCredentials sent = BasicCredentials.parse(value);
-                if (sent != null && spec.hidesPasswordOf(sent.user())) {
+                if (BasicCredentials.parse(value) != null) {
                     request.editRequest(NO_PASSWORD);
                 }
             }

@@ -37,21 +37,17 @@ final class LoginRoutes {
         }
         List<RouteSpec> added = new ArrayList<>();
         Map<Place, List<String>> taken = new HashMap<>();
-        // Process the operator's applications first. If several applications on a host need the same login path, such
-        // as the OIDC callback, the first application gets the route. If that were a tenant's application, its filters
-        // could tamper with the login responses.
-        for (boolean ofTenant : List.of(false, true)) {
-            for (RouteSpec route : routes) {
-                AuthGuard guard = guards.get(route.upstream());
-                if (guard != null && guard.spec().ofTenant() == ofTenant) {
-                    List<String> there = taken.computeIfAbsent(place(route), first -> new ArrayList<>());
-                    List<String> free = guard.answering().stream()
-                            .flatMap(login -> login.paths().stream())
-                            .filter(path -> !there.contains(path))
-                            .toList();
-                    there.addAll(free);
-                    copy(route, free, added);
-                }
+        // If several applications on a host need the same login path, the first one gets the route.
+        for (RouteSpec route : routes) {
+            AuthGuard guard = guards.get(route.upstream());
+            if (guard != null) {
+                List<String> there = taken.computeIfAbsent(place(route), first -> new ArrayList<>());
+                List<String> free = guard.answering().stream()
+                        .flatMap(login -> login.paths().stream())
+                        .filter(path -> !there.contains(path))
+                        .toList();
+                there.addAll(free);
+                copy(route, free, added);
             }
         }
         List<RouteSpec> all = new ArrayList<>();

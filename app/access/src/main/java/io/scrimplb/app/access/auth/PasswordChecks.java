@@ -5,7 +5,6 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.schema.ConfigNames;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import java.net.InetAddress;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -65,12 +63,9 @@ public final class PasswordChecks implements AutoCloseable {
     private static final long MIN_APR1_CHARGE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /**
-     * Maximum number of verified passwords cached for the operator's applications. Each tenant has its own, smaller
-     * cache. An entry takes about 70 bytes.
+     * Maximum number of verified passwords cached. An entry takes about 70 bytes.
      */
     private static final int MAX_KNOWN = 8192;
-
-    private static final int MAX_KNOWN_OF_TENANT = 1024;
 
     /** Maximum number of pending requests to hash a new password. Only operators can make these requests. */
     static final int MAX_NEW_HASHES = 8;
@@ -89,16 +84,11 @@ public final class PasswordChecks implements AutoCloseable {
      *     attacks. Such a login always fails
      */
     record Guess(
-            AuthSpec rule,
             InetAddress client,
             BasicCredentials credentials,
             String hash,
             boolean userExists,
             Fingerprint fingerprint) {
-
-        String tenant() {
-            return rule.scope().tenant();
-        }
 
         long network() {
             return ClientAddresses.clientKey(client);
@@ -129,12 +119,12 @@ public final class PasswordChecks implements AutoCloseable {
     private final Map<Verdict, LongAdder> counts = new EnumMap<>(Verdict.class);
     private final byte[] key = new byte[16];
 
-    /** The cache of correct passwords, partitioned by tenant so that one tenant cannot evict another tenant's users. */
-    private final Map<String, Set<Fingerprint>> known = new ConcurrentHashMap<>();
+    /** The cache of correct passwords. */
+    private final Set<Fingerprint> known = ConcurrentHashMap.newKeySet();
 
     // Guarded by this.
     private final PasswordQueue<Attempt> queue = new PasswordQueue<>();
-    private final Map<List<Object>, Attempt> undecided = new HashMap<>();
+    private final Map<Fingerprint, Attempt> undecided = new HashMap<>();
     private boolean planned;
 
     private final AtomicInteger newHashes = new AtomicInteger();
@@ -171,14 +161,8 @@ public final class PasswordChecks implements AutoCloseable {
     }
 
     /** Returns whether this password has already been verified for this client. */
-    boolean isKnown(String tenant, Fingerprint fingerprint) {
-        Set<Fingerprint> ofTenant = known.get(tenant);
-        return ofTenant != null && ofTenant.contains(fingerprint);
-    }
-
-    /** Discards the cached passwords of every tenant that is not in {@code tenants}. */
-    void retain(Set<String> tenants) {
-        known.keySet().retainAll(tenants);
+    boolean isKnown(Fingerprint fingerprint) {
+        return known.contains(fingerprint);
     }
 
     /**
@@ -187,23 +171,23 @@ public final class PasswordChecks implements AutoCloseable {
      * @param listener receives the verdict on any thread, possibly before this method returns; must not block
      */
     synchronized void check(Guess guess, Consumer<Verdict> listener) {
-        Attempt equal = undecided.get(id(guess));
+        Attempt equal = undecided.get(guess.fingerprint());
         if (equal != null) {
             equal.listeners.add(listener);
             return;
         }
-        if (isKnown(guess.tenant(), guess.fingerprint())) {
+        if (isKnown(guess.fingerprint())) {
             listener.accept(Verdict.RIGHT);
             return;
         }
         Attempt attempt = new Attempt(guess, nanoTime.getAsLong());
         attempt.listeners.add(listener);
-        if (!queue.admits(guess.tenant(), guess.network())) {
+        if (!queue.admits(guess.network())) {
             decide(attempt, Verdict.TOO_MANY);
             return;
         }
-        undecided.put(id(guess), attempt);
-        Attempt displaced = queue.add(guess.tenant(), guess.network(), attempt);
+        undecided.put(guess.fingerprint(), attempt);
+        Attempt displaced = queue.add(guess.network(), attempt);
         if (displaced != null) {
             decide(displaced, Verdict.BUSY);
         }
@@ -218,14 +202,10 @@ public final class PasswordChecks implements AutoCloseable {
      * password is still checked, and counts as a failed login if it is wrong.
      */
     synchronized void abandon(Guess guess, Consumer<Verdict> listener) {
-        Attempt attempt = undecided.get(id(guess));
+        Attempt attempt = undecided.get(guess.fingerprint());
         if (attempt != null) {
             attempt.listeners.remove(listener);
         }
-    }
-
-    private static List<Object> id(Guess guess) {
-        return List.of(guess.tenant(), guess.fingerprint());
     }
 
     /**
@@ -280,7 +260,7 @@ public final class PasswordChecks implements AutoCloseable {
             }
             creditNanos -= charged;
             worker.after(Duration.ofNanos(-creditNanos * SHARE - took), this::hashNext);
-            finish(attempt, right, charged);
+            finish(attempt, right);
         }
     }
 
@@ -291,28 +271,27 @@ public final class PasswordChecks implements AutoCloseable {
         return next;
     }
 
-    private synchronized void finish(Attempt attempt, boolean right, long tookNanos) {
+    private synchronized void finish(Attempt attempt, boolean right) {
         Guess guess = attempt.guess;
-        queue.done(guess.tenant(), guess.network(), tookNanos, right);
         if (right) {
-            Set<Fingerprint> ofTenant = known.computeIfAbsent(guess.tenant(), first -> ConcurrentHashMap.newKeySet());
-            if (ofTenant.size() >= (guess.tenant().isEmpty() ? MAX_KNOWN : MAX_KNOWN_OF_TENANT)) {
-                ofTenant.stream()
-                        .skip(ThreadLocalRandom.current().nextInt(ofTenant.size()))
+            queue.forgive(guess.network());
+            if (known.size() >= MAX_KNOWN) {
+                known.stream()
+                        .skip(ThreadLocalRandom.current().nextInt(known.size()))
                         .findFirst()
-                        .ifPresent(ofTenant::remove);
+                        .ifPresent(known::remove);
             }
-            ofTenant.add(guess.fingerprint());
+            known.add(guess.fingerprint());
         }
         decide(attempt, right ? Verdict.RIGHT : Verdict.WRONG);
     }
 
     private void decide(Attempt attempt, Verdict verdict) {
-        undecided.remove(id(attempt.guess));
+        undecided.remove(attempt.guess.fingerprint());
         Objects.requireNonNull(counts.get(verdict)).increment();
         attempt.listeners.forEach(listener -> listener.accept(verdict));
         if (verdict == Verdict.WRONG || verdict == Verdict.TOO_MANY) {
-            context.failed(attempt.guess.rule(), attempt.guess.client());
+            context.failedLogin().accept(attempt.guess.client());
         }
     }
 

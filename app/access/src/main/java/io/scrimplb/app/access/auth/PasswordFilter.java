@@ -68,7 +68,7 @@ final class PasswordFilter implements RequestFilter {
         }
         User user = users.get(sent.user());
         PasswordChecks.Guess guess = guess(sent, request.client());
-        if (user != null && checks.isKnown(rule.scope().tenant(), guess.fingerprint())) {
+        if (user != null && checks.isKnown(guess.fingerprint())) {
             return pass(user, request);
         }
         new Waiting(guess, user, request).begin();
@@ -80,7 +80,7 @@ final class PasswordFilter implements RequestFilter {
         PasswordChecks.Fingerprint fingerprint =
                 checks.fingerprint(client, user == null ? identity(sent.user(), "") : user.identity, sent.password());
         String hash = user == null ? standIn(sent.user()) : user.hash;
-        return new PasswordChecks.Guess(rule, client, sent, hash, user != null, fingerprint);
+        return new PasswordChecks.Guess(client, sent, hash, user != null, fingerprint);
     }
 
     /**

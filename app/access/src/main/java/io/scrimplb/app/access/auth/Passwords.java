@@ -1,7 +1,6 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.core.config.PasswordHashes;
-import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.model.application.AuthSpec;
 import java.net.InetAddress;
 import java.util.List;
@@ -14,12 +13,6 @@ import java.util.concurrent.CompletableFuture;
  * Thread-safe; never blocks.
  */
 public final class Passwords {
-    /**
-     * Gives console logins their own queue for password checks. A brute-force attack on an application then cannot
-     * delay them.
-     */
-    private static final AuthSpec.Scope CONSOLE =
-            new AuthSpec.Scope(RoutingHints.CONSOLE_UPSTREAM, true, Optional.empty());
 
     /** The result of a password check. */
     public enum Verdict {
@@ -40,7 +33,7 @@ public final class Passwords {
     /** @param hashes password hashes keyed by user name; must not be empty */
     public CompletableFuture<Verdict> check(
             Map<String, String> hashes, String user, String password, InetAddress client) {
-        var filter = new PasswordFilter(new AuthSpec(hashes, "", List.of(), List.of(), CONSOLE), checks);
+        var filter = new PasswordFilter(new AuthSpec(hashes, "", List.of(), List.of(), Optional.empty()), checks);
         CompletableFuture<Verdict> verdict = new CompletableFuture<>();
         checks.check(filter.guess(BasicCredentials.of(user, password), client), verdict::complete);
         return verdict;

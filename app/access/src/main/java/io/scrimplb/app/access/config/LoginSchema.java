@@ -143,7 +143,7 @@ public final class LoginSchema implements ConfigSection {
                     "cookies",
                     new ListType<>("cookie names", COOKIE),
                     "Name prefixes of the auth service's session cookies. These cookies are removed from"
-                            + " requests to a tenant's applications, so that the tenant cannot steal a session.")
+                            + " requests to a backend that is limited to domains or ports, so that it cannot steal a session.")
             .defaultsTo("authelia_session,authentik_,_oauth2_proxy");
 
     private static final Key<List<String>> DOMAINS = Key.of(

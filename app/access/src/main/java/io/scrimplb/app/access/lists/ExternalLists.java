@@ -60,7 +60,6 @@ public final class ExternalLists implements AutoCloseable {
     /** Limits the threads that a hung disk can block. The limit applies to each file, so other files stay readable. */
     private static final int MAX_READS_PER_FILE = 2;
 
-    static final int MAX_NAMES_PER_TENANT = 16;
     private static final int MAX_ADDRESSES_PER_NAME = 64;
     private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -70,11 +69,10 @@ public final class ExternalLists implements AutoCloseable {
     private static final String SAVED_SUFFIX = ".txt";
     private static final Logger LOG = LoggerFactory.getLogger(ExternalLists.class);
 
-    /** Each kind of list has its own limits, so that a tenant's slow name server cannot delay the operator's lists. */
+    /** Each kind of list has its own limits, so that a slow name server cannot delay the files. */
     private enum Kind {
         FILE("files", 64, 8, Duration.ofSeconds(30)),
-        HOST("host names", 256, 8, Duration.ofSeconds(3)),
-        TENANT_HOST("host names for all tenants together", 1024, 8, Duration.ZERO);
+        HOST("host names", 256, 8, Duration.ofSeconds(3));
 
         final String plural;
         final int maxLists;
@@ -91,16 +89,14 @@ public final class ExternalLists implements AutoCloseable {
         }
     }
 
-    private record Name(Kind kind, String tenant, String entry) {
+    private record Name(Kind kind, String entry) {
         /** Returns the name of the file that holds the last good contents. */
         String savedAs() {
-            return UUID.nameUUIDFromBytes((tenant + " " + entry).getBytes(StandardCharsets.UTF_8)) + SAVED_SUFFIX;
+            return UUID.nameUUIDFromBytes(entry.getBytes(StandardCharsets.UTF_8)) + SAVED_SUFFIX;
         }
 
-        static Name of(ClientListSpec filter, String entry) {
-            return entry.startsWith(ClientListSpec.FILE_PREFIX)
-                    ? new Name(Kind.FILE, "", entry)
-                    : new Name(filter.tenant().isEmpty() ? Kind.HOST : Kind.TENANT_HOST, filter.tenant(), entry);
+        static Name of(String entry) {
+            return new Name(entry.startsWith(ClientListSpec.FILE_PREFIX) ? Kind.FILE : Kind.HOST, entry);
         }
     }
 
@@ -147,7 +143,7 @@ public final class ExternalLists implements AutoCloseable {
 
     /**
      * Connects the filters of a spec to their lists. Does not wait for new lists. Instead, a client whose access depends
-     * on one of the operator's new lists waits for a limited time. A tenant's lookups are never waited for.
+     * on a new list waits for a limited time.
      */
     public ProxySpec bind(ProxySpec spec) {
         Map<Name, String> users = new LinkedHashMap<>();
@@ -170,11 +166,7 @@ public final class ExternalLists implements AutoCloseable {
     }
 
     private static List<Name> names(FilterSpec filter) {
-        return filter.unconditional() instanceof ClientListSpec list
-                ? ClientListSpec.externalLists(list).stream()
-                        .map(entry -> Name.of(list, entry))
-                        .toList()
-                : List.of();
+        return ClientListSpec.externalLists(filter).stream().map(Name::of).toList();
     }
 
     private UpstreamSpec bound(UpstreamSpec upstream) {
@@ -197,9 +189,7 @@ public final class ExternalLists implements AutoCloseable {
         List<WatchedList> added = new ArrayList<>();
         overLimit.clear();
         users.forEach((name, application) -> {
-            // The operator's lists are shared, so they are needed even if this application has exceeded a limit.
-            boolean skipped = name.kind() == Kind.TENANT_HOST && overLimit.containsKey(application);
-            if (!skipped && !lists.containsKey(name) && checkLimits(name, application)) {
+            if (!lists.containsKey(name) && checkLimits(name, application)) {
                 var list = new WatchedList(name);
                 lists.put(name, list);
                 added.add(list);
@@ -217,14 +207,10 @@ public final class ExternalLists implements AutoCloseable {
     /** Returns whether there is room for a list, and records a problem if there is not. */
     private boolean checkLimits(Name name, String application) {
         Kind kind = name.kind();
-        String limit;
-        if (countOfTenant(lists.keySet(), name) >= MAX_NAMES_PER_TENANT) {
-            limit = MAX_NAMES_PER_TENANT + " host names for each tenant";
-        } else if (countOfKind(lists.keySet(), name) >= kind.maxLists) {
-            limit = kind.maxLists + " " + kind.plural;
-        } else {
+        if (countOfKind(lists.keySet(), name) < kind.maxLists) {
             return true;
         }
+        String limit = kind.maxLists + " " + kind.plural;
         overLimit.putIfAbsent(
                 application,
                 AccessProblem.LIST_LIMIT_REACHED.about(application, QuotedText.printable(name.entry()), limit));
@@ -233,12 +219,6 @@ public final class ExternalLists implements AutoCloseable {
 
     private static long countOfKind(Collection<Name> names, Name like) {
         return names.stream().filter(name -> name.kind() == like.kind()).count();
-    }
-
-    private static long countOfTenant(Collection<Name> names, Name like) {
-        return names.stream()
-                .filter(name -> name.kind() == Kind.TENANT_HOST && name.tenant().equals(like.tenant()))
-                .count();
     }
 
     private synchronized void removeAllExcept(Set<Name> used) {
@@ -288,7 +268,7 @@ public final class ExternalLists implements AutoCloseable {
         }
     }
 
-    /** Starts the updates that have been due for the longest time. Each tenant gets only one thread. */
+    /** Starts the updates that have been due for the longest time. */
     private synchronized void startDueUpdates() {
         long now = timer.nanoTime();
         List<WatchedList> due = lists.values().stream()
@@ -297,10 +277,7 @@ public final class ExternalLists implements AutoCloseable {
                 .toList();
         for (WatchedList list : due) {
             Name name = list.name;
-            if (!closed
-                    && !loading.contains(name)
-                    && countOfKind(loading, name) < name.kind().maxThreads
-                    && countOfTenant(loading, name) == 0) {
+            if (!closed && !loading.contains(name) && countOfKind(loading, name) < name.kind().maxThreads) {
                 loaders.execute(list::update);
                 loading.add(name);
             }
@@ -354,10 +331,10 @@ public final class ExternalLists implements AutoCloseable {
                 .sum();
     }
 
-    /** Describes the operator's lists for which the first attempt to load them has not finished yet. */
+    /** Describes the lists for which the first attempt to load them has not finished yet. */
     public synchronized List<String> pending() {
         return lists.values().stream()
-                .filter(list -> list.name.tenant().isEmpty() && list.isPending())
+                .filter(WatchedList::isPending)
                 .map(list -> "the address list " + list + " is still being loaded")
                 .toList();
     }
@@ -403,7 +380,7 @@ public final class ExternalLists implements AutoCloseable {
 
         WatchedList(Name name) {
             this.name = name;
-            this.awaited = !closed && !name.kind().maxWait.isZero();
+            this.awaited = !closed;
         }
 
         @Override
@@ -577,10 +554,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         private void warn(String message) {
-            // A tenant could flood the log by announcing new names.
-            if (name.tenant().isEmpty()) {
-                LOG.warn("address list {}: {}", this, message);
-            }
+            LOG.warn("address list {}: {}", this, message);
         }
 
         private void fail(String reason) {

@@ -184,12 +184,10 @@ class SharedRateLimitsTest {
         assertThat(send(4, 300, 300, 300)[0]).isBetween(320, 480);
     }
 
-    /** The flood is at the operator's limit, at that of the same tenant, or at that of another one. */
-    @ParameterizedTest
-    @CsvSource({"'','',1000", "'',evil,1", "shop,evil,1", "shop,'',1"})
+    @Test
     @Tag(Part.FLOODS)
-    void aFloodOfClientsNeitherHidesAGreedyOneNorMakesMessagesLarger(String victim, String flooded, int floodBurst) {
-        start(new RateLimitSpec(100, SECOND).of(victim), new RateLimitSpec(floodBurst, SECOND).of(flooded));
+    void aFloodOfClientsNeitherHidesAGreedyOneNorMakesMessagesLarger() {
+        start(new RateLimitSpec(100, SECOND), new RateLimitSpec(1000, SECOND));
         eachStep = () -> fleet.forEach(
                 one -> random.longs(20).forEach(client -> one.limits.get(1).take(client, now())));
         send(2, 300, 300, 300);

@@ -104,7 +104,7 @@ class BanResourcesTest {
     }
 
     @Test
-    void onlyOperatorsChangeBansAndTenantsDoNotSeeThem() {
+    void onlyOperatorsChangeBansAndAnnouncersDoNotSeeThem() {
         assertThat(resources)
                 .extracting(one -> one.method() + " " + one.access().role())
                 .containsExactly("GET viewer", "POST operator", "POST operator");

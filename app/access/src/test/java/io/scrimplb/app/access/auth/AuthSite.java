@@ -48,7 +48,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -167,7 +166,6 @@ final class AuthSite implements AutoCloseable {
                         TimeoutSpec.defaults(),
                         config.trustedProxies().stream().map(Object::toString).toList(),
                         config.identityProxies().stream().map(Object::toString).toList(),
-                        Duration.ZERO,
                         config.logins(),
                         Optional.empty()),
                 Set.of()));
@@ -179,7 +177,7 @@ final class AuthSite implements AutoCloseable {
         return announce(Claims.UNLIMITED, name, place, settings, port(applications));
     }
 
-    AuthSite tenant(String name, String place, String settings) {
+    AuthSite limited(String name, String place, String settings) {
         return announce(
                 TestCluster.token(place.substring(0, place.indexOf('/'))), name, place, settings, port(applications));
     }
@@ -188,7 +186,7 @@ final class AuthSite implements AutoCloseable {
         int slash = place.indexOf('/');
         var options = ApplicationOptions.NONE.withSettings(("{" + settings + "}").replace('\'', '"'));
         cluster.limited(
-                name + claims.tenant().length(),
+                name + String.join(",", claims.domains()).length(),
                 claims,
                 Application.named(name)
                         .withDomains(List.of(place.substring(0, slash)))

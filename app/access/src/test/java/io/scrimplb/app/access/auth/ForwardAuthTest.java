@@ -240,7 +240,7 @@ final class ForwardAuthTest {
             var service =
                     new LoginConfig.Forward(URI.create(login.url() + "/verify"), Optional.empty(), Optional.empty());
             var config = new LoginConfig("sso", service, List.of(), List.of(), List.of("*"));
-            var rule = new AuthSpec(Map.of(), "sso", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+            var rule = new AuthSpec(Map.of(), "sso", List.of(), List.of(), Optional.empty());
             try (var forFour = new ForwardLogin(
                     config,
                     service,
@@ -379,10 +379,11 @@ final class ForwardAuthTest {
         assertThat(site.problems()).isEmpty();
     }
 
-    @Test
-    void aTenantDoesNotBecomeTheLoginWithItsNameAndDomain() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"auth.example.com/", "other.example.com/"})
+    void aLimitedBackendDoesNotBecomeTheLoginByTakingItsName(String place) throws Exception {
         site.configure(logins("'url': 'http://auth.example.com/verify', 'application': 'authelia'"))
-                .tenant("authelia", "auth.example.com/", "");
+                .limited("authelia", place, "");
 
         assertUnavailable(site.get(APP + "/"));
     }
@@ -391,13 +392,13 @@ final class ForwardAuthTest {
     @Test
     void aUrlThatLeadsBackToALoadBalancerReachesNoApplication() throws Exception {
         site.configure(logins("'url': 'http://127.0.0.1:" + site.port() + "/verify'"))
-                .tenant("any", "*/", "");
+                .limited("any", "*/", "");
 
         assertUnavailable(site.get(APP + "/"));
         assertThat(site.problems()).anyMatch(line -> line.contains("'url' points back to a load balancer"));
     }
 
-    // ---- Tenants
+    // ---- Limited backends
 
     /** It would get the client secret or the sessions, and could sign for any user. */
     @ParameterizedTest
@@ -407,35 +408,34 @@ final class ForwardAuthTest {
                 "'url': 'http://auth.example.com/verify', 'application': 'authelia'",
                 "'url': 'http://10.0.0.5/verify', 'sign-in': 'https://auth.example.com./?rd={url}'"
             })
-    void noTenantAnswersAtTheHostOfALoginEvenIfNobodyElseDoes(String keys) throws Exception {
-        site.operator("app", APP + "/", "").configure(logins(keys)).tenant("wide", "*.example.com/", "");
+    void noLimitedBackendAnswersAtTheHostOfALoginEvenIfNobodyElseDoes(String keys) throws Exception {
+        site.operator("app", APP + "/", "").configure(logins(keys)).limited("wide", "*.example.com/", "");
         assertThat(site.get("other.example.com/").status()).isEqualTo(200);
         assertThat(site.get("auth.example.com/").status()).isEqualTo(404);
 
-        site.tenant("narrow", "auth.example.com/realms/home/.well-known", "");
+        site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
                 .isEqualTo(404);
-        assertThat(site.problems())
-                .anyMatch(line -> line.contains("host is used by the login sso") && line.contains("\"owner\""));
+        assertThat(site.problems()).anyMatch(line -> line.contains("host is used by the login sso"));
 
         site.operator("provider", "*.example.com/", "");
         assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
     }
 
     @Test
-    void aTenantGetsNoPathWithinThatOfTheLogin() throws Exception {
+    void aLimitedBackendGetsNoPathWithinThatOfTheLogin() throws Exception {
         site.configure(logins("'url': 'http://localhost/verify', 'application': 'oauth2-proxy'"))
                 .announce(Claims.UNLIMITED, "oauth2-proxy", "shop.example.com/oauth2", "", AuthSite.port(login))
-                .tenant("shop", "shop.example.com/", "")
-                .tenant("thief", "shop.example.com/oauth2/callback", "");
+                .limited("shop", "shop.example.com/", "")
+                .limited("thief", "shop.example.com/oauth2/callback", "");
 
         assertThat(site.get("shop.example.com/oauth2/callback?code=1").text()).contains("the login's page");
         assertThat(site.get("shop.example.com/oauth2x").text()).contains("served");
     }
 
     @Test
-    void aTenantGetsNoSessionCookieWithOrWithoutAuth() throws IOException {
-        site.tenant("shop", "shop.example.com/", PROTECTED).tenant("far", "far.test/", "");
+    void aLimitedBackendGetsNoSessionCookieWithOrWithoutAuth() throws IOException {
+        site.limited("shop", "shop.example.com/", PROTECTED).limited("far", "far.test/", "");
 
         for (String place : List.of("shop.example.com/", "shop.example.com/api", "far.test/")) {
             assertThat(site.get(place, SESSION, "cookie: _oauth2_proxy_0=x;\tlang=de;authelia_session=y")
@@ -448,8 +448,8 @@ final class ForwardAuthTest {
     }
 
     @Test
-    void aPasswordForTheLoginReachesNoTenant() throws Exception {
-        site.tenant("shop", "shop.example.com/", PROTECTED);
+    void aPasswordForTheLoginReachesNoLimitedBackend() throws Exception {
+        site.limited("shop", "shop.example.com/", PROTECTED);
         String password = "Basic YW5uYTpodW50ZXIy";
 
         for (String place : List.of("shop.example.com/", "shop.example.com/api")) {
@@ -474,8 +474,8 @@ final class ForwardAuthTest {
     }
 
     @Test
-    void aTenantCannotReadTheSessionWithConditions() throws IOException {
-        site.tenant(
+    void aLimitedBackendCannotReadTheSessionWithConditions() throws IOException {
+        site.limited(
                 "shop",
                 "shop.example.com/",
                 "'filters': [{'when': {'headers': {'Cookie': 'theme=dark; authelia_session=g*'}},"
@@ -486,7 +486,7 @@ final class ForwardAuthTest {
 
     @Test
     void aLoginIsNotAskedOutsideItsDomains() throws IOException {
-        site.tenant("far", "far.test/", PROTECTED);
+        site.limited("far", "far.test/", PROTECTED);
 
         assertUnavailable(site.get("far.test/", SESSION));
         assertThat(asked).isEmpty();
@@ -494,8 +494,8 @@ final class ForwardAuthTest {
     }
 
     @Test
-    void aTenantCannotDefineALogin() throws IOException {
-        site.tenant("shop", "shop.example.com/", PROTECTED + ", " + logins("'url': 'http://10.0.0.1/'"));
+    void aLimitedBackendCannotDefineALogin() throws IOException {
+        site.limited("shop", "shop.example.com/", PROTECTED + ", " + logins("'url': 'http://10.0.0.1/'"));
 
         assertThat(site.get("shop.example.com/").status()).isEqualTo(302);
         assertThat(asked).hasSize(1);
@@ -503,7 +503,7 @@ final class ForwardAuthTest {
 
     @Test
     void filtersDoNotChangeWhatTheLoginIsAsked() throws IOException {
-        site.tenant(
+        site.limited(
                 "shop",
                 "shop.example.com/",
                 "'filters': [{'headers': {'request': {'set': {'Cookie': 'authelia_session=good',"

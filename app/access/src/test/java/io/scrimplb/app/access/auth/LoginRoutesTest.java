@@ -10,14 +10,13 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 final class LoginRoutesTest {
 
     private static final List<String> OWN = List.of("/.login");
 
-    private static UpstreamSpec guarded(String name, boolean ofTenant) {
+    private static UpstreamSpec guarded(String name) {
         var config = new LoginConfig(
                 "id",
                 new LoginConfig.Oidc(
@@ -30,14 +29,14 @@ final class LoginRoutesTest {
                 List.of(),
                 List.of(),
                 List.of());
-        var spec = new AuthGuardSpec(List.of(), List.of(), Set.of(), List.of(config), ofTenant);
+        var spec = new AuthGuardSpec(List.of(), List.of(), false, List.of(config));
         return UpstreamSpec.local(
                 name,
                 new AuthGuard(spec, List.of(), List.of(new AuthGuard.Answering(config, (rule, request) -> null, OWN))));
     }
 
     @Test
-    void aLoginsOwnPathsGoToTheOperatorsApplicationThatUsesItAndToNoOther() {
+    void aLoginsOwnPathsGoToTheFirstApplicationThatUsesItAndToNoOther() {
         RouteSpec blog = new RouteSpec("443", "a.test", "/blog", "blog");
         RouteSpec admin = new RouteSpec("443", "a.test", "/admin", "admin");
         RouteSpec elsewhere = new RouteSpec("443", "b.test", "/.login", "thief");
@@ -48,7 +47,7 @@ final class LoginRoutesTest {
                         admin,
                         new RouteSpec("443", "a.test", List.of("/.login/callback", "/x"), "thief"),
                         elsewhere),
-                List.of(guarded("blog", true), guarded("admin", false), UpstreamSpec.local("thief")));
+                List.of(guarded("blog"), guarded("admin"), UpstreamSpec.local("thief")));
 
         assertThat(routes)
                 .containsExactlyInAnyOrder(
@@ -56,6 +55,6 @@ final class LoginRoutesTest {
                         admin,
                         elsewhere,
                         new RouteSpec("443", "a.test", "/x", "thief"),
-                        new RouteSpec("443", "a.test", OWN, "admin"));
+                        new RouteSpec("443", "a.test", OWN, "blog"));
     }
 }

@@ -6,16 +6,13 @@ import io.scrimplb.app.access.auth.Passwords.Verdict;
 import io.scrimplb.app.core.config.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -49,16 +46,14 @@ final class PasswordChecksTest {
         return worker.nanoTime() + busyNanos;
     }
 
-    private List<Verdict> guess(String tenant, int client, String password, int millis, boolean userExists) {
+    private List<Verdict> guess(int client, String password, int millis, boolean userExists) {
         InetAddress address =
                 IpLiteral.parse("10.0." + client / 256 + "." + client % 256).orElseThrow();
         var credentials = Objects.requireNonNull(
                 BasicCredentials.parse(AuthSite.basic("anna", password).substring("Authorization: ".length())));
-        var rule = new AuthSpec(Map.of(), "", List.of(), List.of(), new AuthSpec.Scope(tenant, true, Optional.empty()));
         List<Verdict> verdict = new ArrayList<>();
         checks.check(
                 new PasswordChecks.Guess(
-                        rule,
                         address,
                         credentials,
                         hashPrefix + millis,
@@ -69,15 +64,15 @@ final class PasswordChecksTest {
     }
 
     private List<Verdict> guess(int client, String password) {
-        return guess("", client, password, 100, true);
+        return guess(client, password, 100, true);
     }
 
     /** Sends 500 wrong passwords a second from some clients. */
-    private void flood(String tenant, int clients, int millis, Duration time) {
+    private void flood(int clients, int millis, Duration time) {
         long end = now() + time.toNanos();
         for (long sent = now(), i = 0; now() < end; worker.advance(Duration.ofMillis(2))) {
             for (; sent <= now(); sent += TimeUnit.MILLISECONDS.toNanos(2), i++) {
-                guess(tenant, 1 + (int) (i % clients), "wrong" + sent, millis, true);
+                guess(1 + (int) (i % clients), "wrong" + sent, millis, true);
             }
         }
     }
@@ -121,7 +116,7 @@ final class PasswordChecksTest {
 
     @Test
     void anUnknownUserCostsAHashTooAndNeverPasses() {
-        List<Verdict> verdict = guess("", 1, "right", 100, false);
+        List<Verdict> verdict = guess(1, "right", 100, false);
         worker.runDue();
 
         assertThat(verdict).containsExactly(Verdict.WRONG);
@@ -131,11 +126,11 @@ final class PasswordChecksTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 20, 500})
     void aFloodGetsAQuarterOfTheTimeAndAUserStillGetsIn(int clients) {
-        flood("", clients, 100, Duration.ofSeconds(40));
+        flood(clients, 100, Duration.ofSeconds(40));
         assertThat(busyNanos).isBetween(now() / 5, now() / 4 + TimeUnit.MILLISECONDS.toNanos(1_100));
 
         List<Verdict> user = guess(1000, "right");
-        flood("", clients, 100, Duration.ofSeconds(1));
+        flood(clients, 100, Duration.ofSeconds(1));
         assertThat(user).containsExactly(Verdict.RIGHT);
     }
 
@@ -143,27 +138,14 @@ final class PasswordChecksTest {
     void aCheapApr1HashDoesNotAllowFasterGuessing() {
         hashPrefix = PasswordHashes.APR1_PREFIX;
 
-        flood("", 500, 1, Duration.ofSeconds(10));
+        flood(500, 1, Duration.ofSeconds(10));
 
         assertThat(hashed).hasSizeBetween(50, 75);
     }
 
     @Test
-    void aTenantWithCostlyHashesDelaysOthersByOneOfThem() {
-        flood("shop", 500, 1_000, Duration.ofSeconds(20));
-        hashed.clear();
-
-        List<List<Verdict>> users =
-                IntStream.range(0, 5).mapToObj(i -> guess(1000 + i, "right")).toList();
-        flood("shop", 500, 1_000, Duration.ofSeconds(10));
-
-        assertThat(users).containsOnly(List.of(Verdict.RIGHT));
-        assertThat(hashed.subList(0, 6)).filteredOn("right"::equals).hasSize(5);
-    }
-
-    @Test
     void aPauseOfTheProcessDuringAHashLocksNobodyOutAfterwards() {
-        guess("", 1, "wrong", 60_000, true);
+        guess(1, "wrong", 60_000, true);
         worker.runDue();
 
         List<Verdict> user = guess(2, "right");
@@ -184,7 +166,7 @@ final class PasswordChecksTest {
     @Test
     void everyGuessGetsAVerdictAndWaitingIsNoFailure() {
         List<List<Verdict>> all = IntStream.range(0, 100)
-                .mapToObj(i -> guess("", i, "right", 1_000, true))
+                .mapToObj(i -> guess(i, "right", 1_000, true))
                 .toList();
         assertThat(all).filteredOn(List::isEmpty).hasSize(PasswordQueue.MAX_WAITING);
 

@@ -14,11 +14,8 @@ import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
-import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.FilterSpec;
-import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -209,88 +206,17 @@ final class PasswordTest {
     }
 
     @Test
-    void aTenantNeverGetsThePasswordThatTheOperatorAsksFor() throws Exception {
-        site.configure(WITH_OPEN_API).tenant("shop", "shop.test/", "");
-
-        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
-        assertThat(site.get("shop.test/api", ANNA).status()).isEqualTo(200);
-        assertThat(site.served).allMatch(seen -> seen.values("Authorization").isEmpty());
-
-        site.get("shop.test/api", basic("customer", "key"));
-        assertThat(site.last().values("Authorization")).hasSize(1);
-    }
-
-    @Test
-    void aTenantOnAnotherPathOfTheHostDoesNotGetItEither() throws IOException {
-        site.operator("app", "a.test/", PROTECTED)
-                .tenant("blog", "a.test/blog", "")
-                .tenant("far", "far.test/", "");
-
-        assertThat(site.get("a.test/blog", ANNA).status()).isEqualTo(200);
-        assertThat(site.last().values("Authorization")).isEmpty();
-        site.get("far.test/", ANNA);
-        assertThat(site.last().values("Authorization"))
-                .as("another anna on another host")
-                .hasSize(1);
-    }
-
-    @Test
-    void aTenantCannotReadThePasswordWithConditions() throws Exception {
-        site.configure(WITH_OPEN_API)
-                .tenant(
-                        "shop",
-                        "shop.test/",
-                        "'filters': [{'when': {'headers': {'authorization': 'Basic YW5uYTpz*'}},"
-                                + " 'headers': {'request': {'set': {'X-Guess': 'right'}}}}]");
-
-        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(503);
-        assertThat(site.problems()).singleElement().asString().contains("Remove the condition");
-    }
-
-    @Test
-    void aTenantCannotTestPasswordsWithARateLimitOrAHash() throws Exception {
-        site.operator("app", "a.test/", PROTECTED)
-                .tenant(
-                        "blog",
-                        "a.test/blog",
-                        "'rate-limit': {'requests': 1, 'per': '1h', 'key': 'header:authorization'},"
-                                + " 'balance': {'policy': 'hash', 'key': 'header:Authorization'}");
-
-        assertThat(site.get("a.test/blog", ANNA).status()).isEqualTo(200);
-
-        assertThat(site.get("a.test/blog", AuthSite.basic("anna", "wrong")).status())
-                .isEqualTo(429);
-        assertThat(site.cluster.registry.spec().upstreams())
-                .filteredOn(one -> one.name().equals("blog@a.test"))
-                .extracting(UpstreamSpec::policy)
-                .containsExactly(new BalancePolicy.Hash(HashKey.CLIENT));
-    }
-
-    @Test
-    void aTenantCannotAnswerBeforeTheOperatorsPassword() throws Exception {
-        site.configure(PROTECTED).tenant("shop", "shop.test/", "'filters': [{'respond': {'body': 'open'}}]");
+    void aLimitedBackendCannotAnswerBeforeTheOperatorsPassword() throws Exception {
+        site.configure(PROTECTED).limited("shop", "shop.test/", "'filters': [{'respond': {'body': 'open'}}]");
 
         assertThat(site.get("shop.test/").status()).isEqualTo(401);
-    }
-
-    @Test
-    void aTenantCannotAskForTheOperatorsPasswordInClearText() throws Exception {
-        site.configure(
-                        PROTECTED,
-                        new ListenerTlsPolicy(
-                                true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true, false))
-                .tenant("shop", "shop.test/", "'plain-http': true");
-
-        assertThat(site.cluster.registry.spec().routes()).isNotEmpty().noneMatch(RouteSpec::plain);
-        assertThat(site.problems())
-                .anyMatch(line -> line.contains("login or password, which would be sent in clear text"));
     }
 
     @Test
     void theOperatorsFilterForOneDomainLeavesTheOthersAlone() throws Exception {
         String filters = "'filters': [{'when': {'domains': 'a.test'}, " + USERS + "},"
                 + " {'unless': [{'domains': 'shop.test'}], 'auth': {'login': 'unknown'}}]";
-        site.configure(filters).tenant("shop", "shop.test/", "'plain-http': true");
+        site.configure(filters).limited("shop", "shop.test/", "'plain-http': true");
 
         assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
         assertThat(site.last().values("Authorization")).hasSize(1);
@@ -311,7 +237,7 @@ final class PasswordTest {
     }
 
     @Test
-    void aTenantCannotSkipThePasswordWithUndecryptedTls() throws Exception {
+    void aLimitedBackendCannotSkipThePasswordWithUndecryptedTls() throws Exception {
         site.configure(PROTECTED);
         site.cluster.limited(
                 "shop",
@@ -329,10 +255,9 @@ final class PasswordTest {
     }
 
     @Test
-    void onlyWrongPasswordsAtTheOperatorsFiltersCountAgainstAClient() throws IOException {
-        site.operator("app", "a.test/", PROTECTED).tenant("shop", "shop.test/", PROTECTED);
+    void onlyWrongPasswordsCountAgainstAClient() throws IOException {
+        site.operator("app", "a.test/", PROTECTED).limited("shop", "shop.test/", PROTECTED);
 
-        site.get("shop.test/", basic("anna", "wrong"));
         site.get("a.test/");
         site.get("a.test/", ANNA);
         site.get("a.test/", basic("nobody", "secret"));
@@ -376,7 +301,7 @@ final class PasswordTest {
         assertThatThrownBy(() -> AuthSite.load(directory, filters))
                 .hasMessageContaining(message)
                 .hasMessageNotContaining("hunter2");
-        site.tenant("shop", "shop.test/", filters);
+        site.limited("shop", "shop.test/", filters);
         assertThat(site.cluster.registry.spec().upstreams())
                 .allMatch(one -> one.endpoints().isEmpty());
     }
@@ -398,14 +323,11 @@ final class PasswordTest {
     }
 
     @Test
-    void aForwardedPasswordReachesItsOwnersApplicationButNoTenant() throws Exception {
+    void aForwardedPasswordReachesTheApplication() throws Exception {
         site.configure("'filters': [{'auth': {'forward-password': true, 'users': {'anna': '" + HASH + "'}}}]");
         site.operator("app", "a.test/", "'compress': false");
-        site.tenant("shop", "shop.test/", "'compress': false");
 
         assertThat(site.get("a.test/", ANNA).status()).isEqualTo(200);
         assertThat(site.last().values("Authorization")).hasSize(1);
-        assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
-        assertThat(site.last().values("Authorization")).isEmpty();
     }
 }

@@ -201,44 +201,6 @@ class ExternalListsTest {
     }
 
     @Test
-    void aTenantGetsALimitedNumberOfNamesAndOneThread() {
-        dns.put("home.test", "10.0.0.1");
-        List<String> slow = IntStream.rangeClosed(0, ExternalLists.MAX_NAMES_PER_TENANT)
-                .mapToObj(i -> "slow" + i + ".test")
-                .toList();
-        bind(new AllowSpec(List.of("home.test"), "neighbour"), new DenySpec(slow, "greedy"));
-
-        await().atMost(Patience.PATIENCE)
-                .until(() -> asked.size() > 1 && !admitted("10.0.0.1").isEmpty());
-        assertThat(asked).containsExactlyInAnyOrder("home.test", "slow0.test");
-        assertThat(lists.problems().toString()).contains("16 host names for each tenant");
-        assertThat(lists.pending()).isEmpty();
-    }
-
-    @Test
-    void aTenantOverItsLimitDoesNotKeepTheOperatorsListFromLoading() throws Exception {
-        var operators = new DenySpec(List.of(write("10.0.0.1")));
-        var tenants = new DenySpec(
-                IntStream.range(0, 20).mapToObj(i -> "name" + i + ".test").toList(), "greedy");
-        lists.bind(ProxySpec.of(List.of(), List.of(), List.of(UpstreamSpec.local("greedy", tenants, operators))));
-        lists.awaitNewLists();
-
-        assertThat(reserved).isEqualTo(5);
-    }
-
-    @Test
-    void aSavedAddressIsUsedWhileItsLookupIsQueued() throws Exception {
-        dns.put("home.test", "10.0.0.1");
-        bind(new AllowSpec(List.of("home.test"), "tenant"));
-        close();
-        slowServer.drainPermits();
-        open();
-        bind(new AllowSpec(List.of("slow.test", "home.test"), "tenant"));
-
-        assertThat(admitted("10.0.0.1", "10.0.0.2")).containsExactly("10.0.0.1");
-    }
-
-    @Test
     void theSavedCopyIsTheListThatWasLoaded() throws Exception {
         var filter = new AllowSpec(List.of(write("10.0.0.0/24\nfd00::1\n::1\n")));
         onChange = () -> directory.resolve("list").toFile().delete();

@@ -49,7 +49,7 @@ public final class LocalCa implements AutoCloseable {
     /** The API resource that returns a {@link Published} root. */
     public static final String RESOURCE = "/api/v1/local-ca";
 
-    /** Maximum number of certificates. The certificate quota of the routing plan limits tenants to half of them. */
+    /** Maximum number of certificates. */
     static final int MAX_HOSTS = 2_000;
 
     private static final Duration RENEWAL_AGE = Root.LIFETIME.multipliedBy(2).dividedBy(3);

@@ -171,15 +171,15 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     }
 
     /**
-     * Returns a copy that refuses each IP address of a tenant whose token does not list that exact address. The
-     * certificate for an address is presented to all clients that send no server name, so it affects other tenants.
+     * Returns a copy that refuses each IP address of a limited backend whose token does not list that exact address. The
+     * certificate for an address is presented to all clients that send no server name, so it affects other domains.
      *
      * @param rights the permissions of each host's owner
      */
     WantedCertificates withOnlyGrantedAddresses(Map<String, Claims> rights) {
         var granted = new WantedCertificates(new TreeSet<>(hosts), new TreeMap<>(refused));
         rights.forEach((host, owner) -> {
-            boolean denied = !owner.isOperator()
+            boolean denied = !owner.allowsAllRoutes()
                     && !owner.domains().contains(host)
                     && IpLiteral.parseHost(host).isPresent();
             if (denied && granted.hosts.remove(host) && granted.refused.size() < MAX_HOSTS) {

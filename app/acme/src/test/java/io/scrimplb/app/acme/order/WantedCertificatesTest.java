@@ -176,10 +176,10 @@ class WantedCertificatesTest {
     }
 
     @Test
-    void aTenantGetsACertificateOnlyForAnAddressThatItsTokenLists() {
-        Claims tenant = new Claims(List.of("*", "1.2.3.4"), List.of(PortRange.of(8443)));
+    void aLimitedBackendGetsACertificateOnlyForAnAddressThatItsTokenLists() {
+        Claims guest = new Claims(List.of("*", "1.2.3.4"), List.of(PortRange.of(8443)));
         Map<String, Claims> held =
-                Map.of("1.2.3.4", tenant, "1.2.3.5", tenant, "example.com", tenant, "[2a01::1]", Claims.UNLIMITED);
+                Map.of("1.2.3.4", guest, "1.2.3.5", guest, "example.com", guest, "[2a01::1]", Claims.UNLIMITED);
 
         WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), false, false)
                 .withOnlyGrantedAddresses(held);

@@ -27,7 +27,6 @@ public record MachineEntry(
         Optional<String> address,
         Optional<String> ipAddress,
         ClaimsJson.Texts limits,
-        boolean tenant,
         String host,
         boolean self,
         String service,

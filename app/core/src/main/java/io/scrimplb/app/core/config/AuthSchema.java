@@ -95,8 +95,7 @@ public final class AuthSchema {
     static final Key<Boolean> FORWARD_PASSWORD = Key.of(
             "forward-password",
             ScalarTypes.BOOLEAN,
-            "For 'users': passes the Authorization header on to the application. A tenant never receives the"
-                    + " passwords of another owner's users. Off by default.");
+            "For 'users': passes the Authorization header on to the application. Off by default.");
 
     static final Key<String> LOGIN = Key.of(
                     "login",
@@ -191,6 +190,6 @@ public final class AuthSchema {
                 new AuthSpec.Basic(
                         auth.find(REALM).orElse(AuthSpec.Basic.DEFAULT.realm()),
                         auth.find(FORWARD_PASSWORD).orElse(false)),
-                AuthSpec.Scope.UNKNOWN);
+                Optional.empty());
     }
 }

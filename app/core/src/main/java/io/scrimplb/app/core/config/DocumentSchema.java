@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -87,14 +86,6 @@ public final class DocumentSchema {
             ObjectType.optional(MESSAGE, UNTIL, ALLOW),
             "Puts the application into maintenance mode. Clients get 503 with the message.");
 
-    static final Key<ApplicationOwner> OWNER = Key.of(
-            "owner",
-            new ScalarType<>("domain, :port or domain:port", ApplicationOwner::parse),
-            "The tenant (a backend with a restricted join token) whose application gets this name and"
-                    + " these settings. Identify the tenant by a domain or port that it serves, such as"
-                    + " blog.example.com. Default: the name and settings belong to the application on your own"
-                    + " machines.");
-
     private static final ObjectType APPLICATION = application();
     static final ObjectType STATIC_BACKEND =
             ApplicationSchema.withCommon(ApplicationSchema.NAME, LoadBalancerSchema.ADDRESSES);
@@ -105,7 +96,7 @@ public final class DocumentSchema {
     private DocumentSchema() {}
 
     private static ObjectType application() {
-        List<Key<?>> keys = new ArrayList<>(List.of(OWNER, MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS));
+        List<Key<?>> keys = new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS));
         keys.addAll(SettingsSchema.OWN);
         return new ObjectType(false, keys);
     }

@@ -108,7 +108,6 @@ public record LoadBalancerConfig(
      * Time limits, all positive. {@link TimeoutSpec} explains most of them.
      *
      * @param dataRateGrace time over which {@link Limits#minDataRate} is measured
-     * @param tenantMaximum the longest timeout that a tenant can set
      */
     public record Timeouts(
             Duration clientHeader,
@@ -117,8 +116,7 @@ public record LoadBalancerConfig(
             Duration connect,
             Duration firstByte,
             Duration tunnelIdle,
-            Duration drain,
-            Duration tenantMaximum) {
+            Duration drain) {
         public TimeoutSpec toSpec() {
             return new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, drain);
         }

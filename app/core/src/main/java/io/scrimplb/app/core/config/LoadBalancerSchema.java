@@ -175,7 +175,6 @@ final class LoadBalancerSchema {
                     TimeoutSchema.CONNECT,
                     TimeoutSchema.FIRST_BYTE,
                     TimeoutSchema.TUNNEL_IDLE,
-                    TimeoutSchema.TENANT_MAXIMUM,
                     Key.of(
                                     "drain",
                                     TimeoutSchema.TIMEOUT,

@@ -47,9 +47,6 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
         try {
             LoadedConfig fresh = started.source().load();
-            if (role == Role.LOAD_BALANCER) {
-                StaticBackendLimit.check(fresh);
-            }
             fresh.skipped().forEach(problem -> log.warn("{}", problem));
             fresh.warnings().forEach(note -> log.warn("{}", note));
             apply.accept(fresh);

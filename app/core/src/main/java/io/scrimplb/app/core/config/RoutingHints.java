@@ -3,9 +3,7 @@ package io.scrimplb.app.core.config;
 import io.scrimplb.app.model.application.LoginConfig;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /** A feature module's configuration record implements this interface if any of its settings affect routing. */
 public interface RoutingHints {
@@ -28,14 +26,6 @@ public interface RoutingHints {
      */
     default Optional<TlsConfig.Ordering> certificateOrdering() {
         return Optional.empty();
-    }
-
-    /**
-     * Maps the name of each autoscaled application to its domains. The domains tell apart applications that have the
-     * same name but different owners.
-     */
-    default Map<String, Set<String>> scaledApplications() {
-        return Map.of();
     }
 
     /** Returns the address of the feature's name server. Applications cannot use its port. */

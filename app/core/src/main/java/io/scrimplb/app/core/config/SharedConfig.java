@@ -1,10 +1,8 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.application.ApplicationOwner;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -48,15 +46,11 @@ public record SharedConfig(
      * @param settings settings that override the announced settings
      * @param maintenance empty unless the application has been put into maintenance
      * @param endpoints the endpoint overrides, keyed by address in {@link io.scrimplb.membership.AddressText} format
-     * @param owner the tenant that may use this name, if any
      */
     public record ApplicationOverride(
-            SettingsDocument settings,
-            Optional<MaintenanceSpec> maintenance,
-            Map<String, EndpointOverride> endpoints,
-            Optional<ApplicationOwner> owner) {
+            SettingsDocument settings, Optional<MaintenanceSpec> maintenance, Map<String, EndpointOverride> endpoints) {
         static final ApplicationOverride NONE =
-                new ApplicationOverride(SettingsDocument.NONE, Optional.empty(), Map.of(), Optional.empty());
+                new ApplicationOverride(SettingsDocument.NONE, Optional.empty(), Map.of());
 
         public ApplicationOverride {
             endpoints = Map.copyOf(endpoints);
@@ -83,21 +77,31 @@ public record SharedConfig(
         return overrideStamps.getOrDefault(application, 0L);
     }
 
-    /** Returns the application names that an operator has reserved for a tenant, each mapped to that tenant. */
-    public Map<String, ApplicationOwner> owners() {
-        Map<String, ApplicationOwner> owners = new HashMap<>();
-        applications.forEach((name, application) -> application.owner().ifPresent(owner -> owners.put(name, owner)));
-        return owners;
+    /**
+     * Returns a copy that closes {@code blog} while there is an override with filters for a name such as {@code
+     * blog@example.com}. Earlier builds used such names, and ignoring the override would make the application public.
+     */
+    public SharedConfig withFormerNamesClosed() {
+        Map<String, ApplicationOverride> all = new HashMap<>(applications);
+        applications.forEach((name, override) -> {
+            var written = override.settings().written();
+            if (name.contains("@") && written.entries().containsKey(SettingsSchema.FILTERS.name())) {
+                var incomplete = new SettingsDocument(written, List.of(), false);
+                all.put(
+                        name.substring(0, name.indexOf('@')),
+                        new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
+            }
+        });
+        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideStamps);
     }
 
     /**
-     * Returns the applications that have an operator-defined health check. The names omit the tenant, so {@code
-     * blog@example.com} is returned as {@code blog}.
+     * Returns the applications that have an operator-defined health check.
      */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
                 .filter(one -> one.getValue().settings().written().entries().containsKey(SettingsSchema.HEALTH.name()))
-                .map(one -> UpstreamSpec.localName(one.getKey()))
+                .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 

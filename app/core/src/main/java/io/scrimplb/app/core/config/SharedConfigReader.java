@@ -18,7 +18,6 @@ import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.util.ArrayList;
@@ -208,13 +207,13 @@ public final class SharedConfigReader {
 
     /** Reports a document name that is not a valid application name, because such a document would never apply. */
     private static void checkName(String name, Values values, ProblemList found) {
-        if (ApplicationRules.isQualifiedName(name)) {
-            if (values.find(DocumentSchema.OWNER).isPresent()) {
-                found.add(
-                        values.origin(),
-                        DocumentSchema.OWNER.name(),
-                        "is already part of the document name; remove this key");
-            }
+        if (name.contains("@")) {
+            found.add(
+                    values.origin(),
+                    "",
+                    "a name no longer includes a domain; move these settings to applications/"
+                            + name.substring(0, name.indexOf('@'))
+                            + ", and delete this document. If it has filters, that application answers 503 until then");
             return;
         }
         try {
@@ -256,8 +255,7 @@ public final class SharedConfigReader {
                                 maintenance.find(DocumentSchema.ALLOW).orElse(List.of()).stream()
                                         .map(AddressRange::toString)
                                         .toList())),
-                endpoints,
-                values.find(DocumentSchema.OWNER));
+                endpoints);
     }
 
     private static AdminState state(Values values) {

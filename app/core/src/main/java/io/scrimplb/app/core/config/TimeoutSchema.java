@@ -36,13 +36,6 @@ final class TimeoutSchema {
                             + " download](../how-to/applications.md#paused-downloads). For a UDP application, this"
                             + " is the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
-    static final Key<Duration> TENANT_MAXIMUM = Key.of(
-                    "tenant-maximum",
-                    LONG_TIMEOUT,
-                    "Longest timeout that a tenant (a backend with a restricted join token) can set for"
-                            + " its application. A tenant can always set a timeout up to the load balancer's own"
-                            + " value, even if that exceeds this limit.")
-            .defaultsTo("10m");
 
     static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();
     static final Key<Values> OWN_TIMEOUTS = Key.of(

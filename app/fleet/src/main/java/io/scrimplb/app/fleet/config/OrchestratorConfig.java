@@ -4,12 +4,9 @@ import io.scrimplb.app.core.config.RoutingHints;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Settings of the orchestrator, which adds and removes machines.
@@ -21,13 +18,6 @@ public record OrchestratorConfig(Optional<String> primary, boolean dryRun, Optio
         implements RoutingHints {
     public OrchestratorConfig {
         groups = List.copyOf(groups);
-    }
-
-    @Override
-    public Map<String, Set<String>> scaledApplications() {
-        Map<String, Set<String>> domains = new HashMap<>();
-        groups.forEach(group -> group.application().ifPresent(name -> domains.put(name, Set.copyOf(group.domains()))));
-        return domains;
     }
 
     /**

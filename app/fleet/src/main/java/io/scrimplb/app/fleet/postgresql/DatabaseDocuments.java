@@ -14,7 +14,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -48,12 +47,6 @@ final class DatabaseDocuments implements PeerExchange.Store {
 
     private volatile Optional<String> failure = Optional.of("it has not responded yet");
     private volatile long lastRead = Long.MIN_VALUE;
-
-    /**
-     * Remembers a read that ran out of memory, so that we do not retry until the database changes. The key is the
-     * database's version at the time, and the value is the error message.
-     */
-    private volatile Map<Mirror.Position, String> unfit = Map.of();
 
     /**
      * @param copy the path of the on-disk copy of the documents; used only in error messages
@@ -97,11 +90,6 @@ final class DatabaseDocuments implements PeerExchange.Store {
         return failure;
     }
 
-    /** Returns an error message if the documents from the last read do not fit in memory. */
-    Optional<String> tooLarge() {
-        return unfit.values().stream().findAny();
-    }
-
     boolean isPushBroken() {
         return follower.isPushBroken();
     }
@@ -120,9 +108,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
     @Override
     public boolean adopt(Mirror other, Mirror.Position lost) {
         Mirror now = mirror.updateAndGet(
-                own -> (other.serial() > own.serial() || own.position().equals(lost))
-                                && !own.isUnknownTo(other)
-                                && other.tooLarge().isEmpty()
+                own -> (other.serial() > own.serial() || own.position().equals(lost)) && !own.isUnknownTo(other)
                         ? other
                         : own);
         follower.readSoon();
@@ -154,16 +140,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private Mirror read(Connection open) throws SQLException {
         long began = ChangeLogFollower.millis();
         Mirror known = mirror();
-        String stillUnfit = unfit.isEmpty() ? null : unfit.get(ChangeLog.position(open, Long.MAX_VALUE));
-        if (stillUnfit != null) {
-            throw new SQLException(stillUnfit);
-        }
         // After a restart, give rejected documents another chance by rereading everything. An upgraded Scrimp may now
         // accept them.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
-        // Any change may have made room for the static backends that did not fit.
-        judgeAgain |= known.hasPostponed()
-                && !ChangeLog.position(open, Long.MAX_VALUE).equals(known.position());
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);
         if (known.isUnknownTo(read)) {
@@ -172,15 +151,6 @@ final class DatabaseDocuments implements PeerExchange.Store {
             throw new SQLException(
                     "it has none of the documents that this load balancer knows, so it seems to have lost its"
                             + " data; restore it, or to accept the loss, stop all load balancers and delete " + copy);
-        }
-        // Without an earlier configuration, we cannot tell which static backends are new, so the read fails instead.
-        if (known.serial() > 0 && !read.equals(known)) {
-            read = read.withExcessPostponed(known);
-        }
-        Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
-        unfit = tooLarge.isPresent() ? Map.of(read.position(), tooLarge.get()) : Map.of();
-        if (tooLarge.isPresent()) {
-            throw new SQLException(tooLarge.get());
         }
         // Discard the result if the documents were replaced with a peer's copy during this read. In that case, another
         // database read is already scheduled.

@@ -1,6 +1,5 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentKey;
@@ -51,20 +50,11 @@ final class Mirror {
      * @param serial the serial number of the latest change, valid or not
      * @param inForce the latest valid revision, if any
      * @param refusal why the latest change is invalid, or empty if it is valid
-     * @param postponed whether the change is refused only because there is no room for another static backend
      */
-    record Entry(
-            DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal, boolean postponed) {
-        Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
-            this(key, serial, inForce, refusal, false);
-        }
+    record Entry(DocumentKey key, long serial, Optional<Revision> inForce, Optional<String> refusal) {
 
         boolean deleted() {
             return refusal.isEmpty() && inForce.flatMap(Revision::content).isEmpty();
-        }
-
-        private boolean isStaticBackend() {
-            return key.kind().equals(StaticBackendLimit.KIND) && chars() > 0;
         }
 
         private long digest() {
@@ -122,40 +112,6 @@ final class Mirror {
      */
     boolean isUnknownTo(Mirror other) {
         return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);
-    }
-
-    /** Returns an error message if there are too many documents for this load balancer to serve. */
-    Optional<String> tooLarge() {
-        return entries.size() <= StaticBackendLimit.MAX
-                ? Optional.empty()
-                : StaticBackendLimit.refusal(
-                        entries.values().stream().filter(Entry::isStaticBackend).count());
-    }
-
-    /**
-     * If this snapshot is too large, returns a copy that refuses the static backends that {@code before} lacks. It
-     * refuses all of them, because a public route must not take effect without a protected route that was added with it.
-     */
-    Mirror withExcessPostponed(Mirror before) {
-        Optional<String> refusal = tooLarge().map(reason -> "new static backends have no effect, because " + reason);
-        if (refusal.isEmpty()) {
-            return this;
-        }
-        Builder next = next();
-        for (Entry entry : entries()) {
-            if (entry.isStaticBackend()
-                    && before.entry(entry.key()).filter(Entry::isStaticBackend).isEmpty()) {
-                next.put(new Entry(entry.key(), entry.serial(), Optional.empty(), refusal, true));
-            }
-        }
-        return next.build(position);
-    }
-
-    /** Returns whether any static backends are waiting for room. */
-    boolean hasPostponed() {
-        return built.refusals.keySet().stream()
-                .flatMap(key -> entry(key).stream())
-                .anyMatch(Entry::postponed);
     }
 
     /** Returns the distinct messages of the documents whose latest change was rejected. */

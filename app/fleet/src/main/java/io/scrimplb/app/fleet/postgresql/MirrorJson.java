@@ -22,21 +22,18 @@ final class MirrorJson {
             String document,
             long serial,
             Optional<String> refusal,
-            Optional<Boolean> postponed,
             @JsonUnwrapped Optional<InForce> inForce) {
         static Line of(Mirror.Entry entry) {
             return new Line(
                     entry.key().toString(),
                     entry.serial(),
                     entry.refusal(),
-                    entry.postponed() ? Optional.of(true) : Optional.empty(),
                     entry.inForce().map(InForce::of));
         }
 
         Mirror.Entry toEntry() {
             DocumentKey key = DocumentKey.parse(document);
-            return new Mirror.Entry(
-                    key, serial, inForce.map(revision -> revision.toRevision(key)), refusal, postponed.orElse(false));
+            return new Mirror.Entry(key, serial, inForce.map(revision -> revision.toRevision(key)), refusal);
         }
     }
 

@@ -144,16 +144,8 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public void open(FeatureContext context) throws StartException {
         Optional<Mirror> saved = copy.read();
-        Optional<String> copyTooLarge = saved.flatMap(Mirror::tooLarge);
-        saved = saved.filter(mirror -> copyTooLarge.isEmpty());
         restored = saved.isPresent();
         documents.start(saved.orElse(Mirror.EMPTY), restored ? START_WITH_COPY : START_WITHOUT_COPY);
-        Optional<String> tooLarge = documents.tooLarge().or(() -> copyTooLarge);
-        if (!hasCopy() && tooLarge.isPresent()) {
-            // Refuse to start if the configuration does not fit in memory. Starting without it would serve applications
-            // without their filters, such as access restrictions.
-            throw new StartException(StartException.Kind.FAILED, "the database: " + tooLarge.get());
-        }
         update();
         ConfigStore.super.open(context);
         Metrics metrics = context.metrics();

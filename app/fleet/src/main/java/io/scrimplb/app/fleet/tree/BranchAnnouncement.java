@@ -163,8 +163,12 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     static List<Application> closed(Member self, List<ClosedPath> entries) {
         List<Application> closed = new ArrayList<>();
         for (ClosedPath entry : entries) {
-            Claims tenant = entry.rights().unlimited() ? null : entry.rights();
-            Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, tenant);
+            Branch branch = new Branch(
+                    List.of(Branch.nameOf(self)),
+                    1,
+                    0,
+                    Branch.State.STOPPED,
+                    !entry.rights().unlimited());
             for (ClosedPath.Place place : entry.places()) {
                 if (!place.canFallThrough()) {
                     continue;
@@ -270,7 +274,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             List<String> path,
             Map<EndpointName, Fitness> unfit) {
         if (version.endpoints().isEmpty()) {
-            return Optional.of(new Branch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.tenant()));
+            return Optional.of(new Branch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.limited()));
         }
         Map<Fitness, List<ExportedUpstream.Endpoint>> byFitness = version.endpoints().stream()
                 .collect(Collectors.groupingBy(endpoint -> unfit.getOrDefault(
@@ -292,7 +296,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 (int) Math.min(endpoints, Branch.MAX_ENDPOINTS),
                 (int) Math.min(weight, Branch.MAX_WEIGHT),
                 best.state,
-                application.tenant()));
+                application.limited()));
     }
 
     /** The routes formed by all combinations of the given domains and paths. */

@@ -181,11 +181,9 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // Give a tenant only the requests for its own hosts. The parent load balancer merges applications by name, so a
-        // tenant could otherwise steal traffic by copying an application's name.
-        Set<String> hosts = application.tenant() == null
-                ? Set.of(Claims.ANY_DOMAIN)
-                : application.routes().keySet();
+        // The parent merges applications by name, so it may send requests for hosts that a limited backend must not
+        // get.
+        Set<String> hosts = application.limited() ? application.routes().keySet() : Set.of(Claims.ANY_DOMAIN);
         hosts.forEach(host -> routes.add(new RouteSpec(name, host, "/", application.name())));
     }
 

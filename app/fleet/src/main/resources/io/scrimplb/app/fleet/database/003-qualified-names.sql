@@ -1,4 +1,4 @@
--- The applications of tenants have names such as blog@blog.example.com:8443.
+-- Earlier builds gave some applications names such as blog@blog.example.com:8443.
 
 ALTER TABLE scrimp.documents
     DROP CONSTRAINT name_is_letters_digits_dots_or_hyphens,

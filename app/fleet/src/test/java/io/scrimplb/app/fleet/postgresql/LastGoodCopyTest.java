@@ -2,7 +2,6 @@ package io.scrimplb.app.fleet.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
@@ -18,8 +17,6 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class LastGoodCopyTest {
 
@@ -72,24 +69,6 @@ class LastGoodCopyTest {
         copy.write(mirror);
         Files.write(changes, lines);
         assertThat(copy().read().map(Mirror::position)).as("left by a crash").contains(mirror.position());
-        copy.close();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aPostponementIsSavedAndDoesNotDependOnTheMessage(boolean postponed) {
-        Mirror.Builder next = mirror.next();
-        next.put(new Mirror.Entry(
-                new DocumentKey(StaticBackendLimit.KIND, "shop"),
-                1,
-                Optional.empty(),
-                Optional.of("refused"),
-                postponed));
-        LastGoodCopy copy = copy();
-
-        copy.write(next.build(new Mirror.Position(1, "first")));
-
-        assertThat(copy().read().map(Mirror::hasPostponed)).contains(postponed);
         copy.close();
     }
 

@@ -184,7 +184,7 @@ class BranchAnnouncementTest {
     @Test
     void aMemberWithATokenGetsNoRequestsForOtherHostsByChoosingTheirName() {
         Claims token = new Claims(List.of("evil.test"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
-        leaf.cluster.limited("tenant", token, TestCluster.http("shop", "evil.test", "shop.example.com"));
+        leaf.cluster.limited("guest", token, TestCluster.http("shop", "evil.test", "shop.example.com"));
 
         assertThat(leaf.announcement().applications())
                 .singleElement()
@@ -215,7 +215,7 @@ class BranchAnnouncementTest {
         top.cluster.backend(
                 "liar",
                 IntStream.range(0, 12)
-                        .mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, Branch.State.FIT, null)))
+                        .mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, Branch.State.FIT, false)))
                         .toArray(Application[]::new));
         assertThat(top.cluster.endpoints("shop")).hasSize(Branch.MAX_VERSIONS);
         assertThat(top.cluster.problems()).singleElement().asString().contains("more than 8 versions");
@@ -225,12 +225,12 @@ class BranchAnnouncementTest {
     void aBranchOutOfRangeIsRefusedOnTheWire() {
         WireCodec codec = new WireCodec();
         for (Branch bad : List.of(
-                new Branch(List.of(), 1, 1, Branch.State.FIT, null),
-                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT, null),
-                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT, null),
-                new Branch(List.of("x"), 0, 1, Branch.State.FIT, null),
-                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT, null),
-                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT, null))) {
+                new Branch(List.of(), 1, 1, Branch.State.FIT, false),
+                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT, false),
+                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT, false),
+                new Branch(List.of("x"), 0, 1, Branch.State.FIT, false),
+                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT, false),
+                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT, false))) {
             byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(1, null, List.of(claimed(0, bad)))));
             assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).problems())
                     .as("%s", bad)

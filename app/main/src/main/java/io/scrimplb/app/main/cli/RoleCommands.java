@@ -4,7 +4,6 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.StaticBackendLimit;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
@@ -51,7 +50,6 @@ record RoleCommands(CommandContext context) {
             if (flags.hasAcme()) {
                 logTerms(config.config().loadBalancer().tls().ordering());
             }
-            StaticBackendLimit.check(config);
             checkHeap(config.config().loadBalancer().limits().memory());
             return context.roles().runLoadBalancer(config, Boolean.TRUE.equals(replace.getValue()));
         });

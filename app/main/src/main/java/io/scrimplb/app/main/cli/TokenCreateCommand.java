@@ -252,9 +252,8 @@ final class TokenCreateCommand {
         if (claims.domains().isEmpty() && !claims.unlimited()) {
             context.err()
                     .println("Warning: without --domains, "
-                            + (claims.isOperator()
-                                    ? "and without --ports, a backend with this token counts as one of"
-                                            + " your own machines: it can serve any of your applications, and gets"
+                            + (claims.allowsAllRoutes()
+                                    ? "and without --ports, a backend with this token can serve any of your applications, and gets"
                                             + " the settings that you saved for them."
                                     : "the token can claim any domain that is still free on the allowed ports.")
                             + " If the token is for someone else, use --domains.");

@@ -28,7 +28,6 @@ final class MetricsPage {
         | `app` | the application; `none` for requests that no application got |
         | `backend` | the endpoint, by its address |
         | `machine`, `address` | the name and the IP address of a [backend machine](../how-to/monitoring.md#load-of-the-backend-machines) |
-        | `owner` | whether that machine belongs to the `operator` or to a `tenant` |
         | `listener` | the listen port, such as `443` or `51820/udp` |
         | `certificate` | the certificate, as the status names it; `acme` for the automatic certificate that expires first |
         | `provider` | where the addresses of load balancers are stored |

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /**
  * The settings of the {@code auth} filter, which controls who may use an application.
  *
- * <p>In a list of filters, this record is only a placeholder. The registry fills in its {@link Scope}, and the load
+ * <p>In a list of filters, this record is only a placeholder. The registry fills in its {@code service}, and the load
  * balancer then replaces it with the filter that performs the authentication. As a safeguard, a placeholder that was
  * not replaced rejects all requests.
  *
@@ -25,9 +25,15 @@ import java.util.stream.Stream;
  * @param login the name of a {@link LoginConfig}, or an empty string
  * @param emails for OpenID Connect, the allowed email addresses or {@code @domain} patterns, in lower case
  * @param groups for OpenID Connect, the allowed groups
+ * @param service the login that {@code login} names, if it is configured and usable
  */
 public record AuthSpec(
-        Map<String, String> users, String login, List<String> emails, List<String> groups, Basic basic, Scope scope)
+        Map<String, String> users,
+        String login,
+        List<String> emails,
+        List<String> groups,
+        Basic basic,
+        Optional<LoginConfig> service)
         implements RequestFilter {
 
     /** The header that tells the application which user has authenticated with a password. */
@@ -35,17 +41,6 @@ public record AuthSpec(
 
     /** The {@code emails} entry that allows every user known to the provider. */
     public static final String EVERYBODY = "*";
-
-    /**
-     * The context of an {@code auth} filter, supplied by the registry.
-     *
-     * @param tenant the tenant whose CPU budget pays for password checks; empty for the operator
-     * @param byOperator whether the operator configured the filter
-     * @param login the filter's authentication service, if configured and usable
-     */
-    public record Scope(String tenant, boolean byOperator, Optional<LoginConfig> login) {
-        public static final Scope UNKNOWN = new Scope("", false, Optional.empty());
-    }
 
     /**
      * The options of HTTP Basic authentication.
@@ -57,8 +52,13 @@ public record AuthSpec(
     }
 
     /** Creates a filter with the default options for Basic authentication. */
-    public AuthSpec(Map<String, String> users, String login, List<String> emails, List<String> groups, Scope scope) {
-        this(users, login, emails, groups, Basic.DEFAULT, scope);
+    public AuthSpec(
+            Map<String, String> users,
+            String login,
+            List<String> emails,
+            List<String> groups,
+            Optional<LoginConfig> service) {
+        this(users, login, emails, groups, Basic.DEFAULT, service);
     }
 
     public AuthSpec {
@@ -140,7 +140,7 @@ public record AuthSpec(
         return entry.equals(EVERYBODY) || (entry.startsWith("@") ? email.endsWith(entry) : email.equals(entry));
     }
 
-    public AuthSpec in(Scope known) {
+    public AuthSpec withService(Optional<LoginConfig> known) {
         return new AuthSpec(users, login, emails, groups, basic, known);
     }
 

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * An authentication service configured under {@code logins}. Only the operator can define these services.
  *
  * @param headers the headers that carry the user's identity. Clients cannot set them
- * @param cookies prefixes that identify the service's cookies. Matching cookies are never forwarded to tenants
+ * @param cookies prefixes that identify the service's cookies. Matching cookies are hidden from limited backends
  * @param domains the lower-case domains that may use the service; wildcards such as {@code *.example.com} are allowed
  */
 public record LoginConfig(String name, Kind kind, List<String> headers, List<String> cookies, List<String> domains) {

@@ -33,7 +33,9 @@ public final class Suggestion {
         files: it belongs to an application in a file on the machine that has the directory
         tls-engine: remove it; since 1.0, BoringSSL does TLS wherever it loads
         addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
-        voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
+        tenant-maximum: remove it; to change an application's timeouts, set "timeouts" in the document applications/NAME
+            owner: remove it; an application keeps its name on every backend, and 'scrimp invite --domains' limits a backend
+            voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
         """;
 
     private Suggestion() {}

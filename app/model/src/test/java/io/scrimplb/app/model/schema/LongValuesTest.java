@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tenants choose these values, and a stack overflow while parsing one could end the load balancer. */
+/** Backends choose these values, and a stack overflow while parsing one could end the load balancer. */
 class LongValuesTest {
     @Test
     void aDurationWithManyPartsIsRefused() {

@@ -175,13 +175,8 @@ public final class Alerts implements AutoCloseable {
             restore(view, now);
         }
         Reporters reporters = Reporters.of(view, settled.get().members());
-        List<TrackedProblem> found = problemIncidents.find(
-                view.self(),
-                settled.get().problems(),
-                ProblemIncidents.tenants(settled.get()),
-                reporters,
-                settings.after(),
-                now);
+        List<TrackedProblem> found =
+                problemIncidents.find(view.self(), settled.get().problems(), reporters, settings.after(), now);
         detectionNanos = System.nanoTime() - start;
 
         updateQueues(settings, view.self().name());

@@ -3,24 +3,17 @@ package io.scrimplb.app.monitoring.alert;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
-import io.scrimplb.app.routing.registry.LeaseStatus;
-import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -28,21 +21,15 @@ import java.util.stream.Stream;
 /**
  * Groups related problems into incidents, so that each group causes only one alert. Not thread-safe.
  *
- * <p>To prevent alert floods, each tenant and the operator have a quota of incidents. Further problems are merged into
+ * <p>To prevent alert floods, each kind of subject has a quota of incidents. Further problems are merged into
  * a "too many alerts" incident.
  */
 final class ProblemIncidents {
     /**
-     * The maximum number of incidents per tenant and problem category, to prevent alert floods. Both open incidents and
-     * those that ended within the last hour count towards the limit.
+     * The maximum number of incidents per problem category, to prevent alert floods. Both open incidents and
+     * those that ended within the last hour count towards the limit. An outage of an application is always reported.
      */
-    static final int QUOTA = 10;
-
-    /**
-     * Replaces {@code QUOTA} for incidents that concern the operator rather than a tenant. An outage of one of the
-     * operator's applications is always reported and does not count towards this limit.
-     */
-    static final int OPERATOR_QUOTA = 30;
+    static final int QUOTA = 30;
 
     static final Duration QUOTA_PERIOD = Duration.ofHours(1);
 
@@ -57,12 +44,6 @@ final class ProblemIncidents {
      * and could otherwise flood the operator with alerts.
      */
     private static final String CLUSTER = "cluster";
-
-    /** If a problem's subject has one of these kinds, the subject's name identifies a cluster member. */
-    private static final Set<String> MEMBER_KINDS = Set.of("member", "backend", "tunnel of");
-
-    /** Maximum length of a tenant name in a message. */
-    private static final int MAX_TENANT_CHARS = 100;
 
     /** Maximum number of problem messages in one alert. */
     private static final int MAX_MESSAGES = 3;
@@ -91,16 +72,9 @@ final class ProblemIncidents {
      * Groups the current {@code problems} into incidents, and returns one entry per incident.
      *
      * @param self this load balancer
-     * @param tenants finds the tenant that a problem's subject belongs to; see {@link #tenants}
      * @param after how long a problem must last to cause an alert; see {@link Incident#update}
      */
-    List<TrackedProblem> find(
-            Member self,
-            List<Problem> problems,
-            Function<Subject, String> tenants,
-            Reporters reporters,
-            Duration after,
-            Instant now) {
+    List<TrackedProblem> find(Member self, List<Problem> problems, Reporters reporters, Duration after, Instant now) {
         ended.removeIf(one -> now.isAfter(one.lastSeen().plus(QUOTA_PERIOD)));
         Map<String, List<Problem>> groups = new LinkedHashMap<>();
         problems.stream()
@@ -117,7 +91,7 @@ final class ProblemIncidents {
                     .from(reporters.backend(group.get(0)));
             Episode episode = open.get(tracked.key());
             if (episode == null) {
-                episode = begin(tracked, group.get(0).subject(), tenants, used, after, now);
+                episode = begin(tracked, group.get(0).subject(), used, after, now);
                 tracked = episode.tracked();
             }
             present.put(tracked.key(), tracked);
@@ -151,22 +125,15 @@ final class ProblemIncidents {
     }
 
     /**
-     * Opens an incident for a new problem. If the problem's owner has reached its incident quota, returns the catch-all
+     * Opens an incident for a new problem. If the problem's category has reached its incident quota, returns the catch-all
      * "too many alerts" incident instead.
      */
     private Episode begin(
-            TrackedProblem tracked,
-            Subject subject,
-            Function<Subject, String> tenants,
-            Map<Subject, Integer> used,
-            Duration after,
-            Instant now) {
+            TrackedProblem tracked, Subject subject, Map<Subject, Integer> used, Duration after, Instant now) {
         Instant since = now.truncatedTo(ChronoUnit.MILLIS);
-        String tenant = tenants.apply(subject);
-        Optional<Subject> quota = Optional.of(new Subject(subject.kind(), overflow(tenant)))
-                .filter(any -> !tenant.isEmpty() || tracked.kind() != IncidentKind.APPLICATION_LOST);
-        if (quota.isPresent()
-                && used.merge(quota.get(), 1, Integer::sum) > (tenant.isEmpty() ? OPERATOR_QUOTA : QUOTA)) {
+        Optional<Subject> quota = Optional.of(new Subject(subject.kind(), "(others)"))
+                .filter(any -> tracked.kind() != IncidentKind.APPLICATION_LOST);
+        if (quota.isPresent() && used.merge(quota.get(), 1, Integer::sum) > QUOTA) {
             String object = quota.get().toString();
             TrackedProblem others = new TrackedProblem(
                     IncidentKind.PROBLEM,
@@ -211,46 +178,5 @@ final class ProblemIncidents {
                 condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
         return new TrackedProblem(
                 kind, kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(), problem.withReporter(""));
-    }
-
-    /**
-     * Returns the name of a tenant's "too many alerts" incident, such as "(others of acme)". Pass an empty string for
-     * the operator.
-     */
-    private static String overflow(String tenant) {
-        return tenant.isEmpty()
-                ? "(others)"
-                : "(others of " + tenant.substring(0, Math.min(tenant.length(), MAX_TENANT_CHARS)) + ")";
-    }
-
-    /**
-     * Returns a function that maps an application or member to its tenant. For the operator's own applications and
-     * members, the function returns an empty string.
-     */
-    static Function<Subject, String> tenants(Status status) {
-        Map<Subject, String> known = new HashMap<>();
-        return subject -> {
-            // Build the map lazily, because only new incidents need it.
-            if (known.isEmpty()) {
-                for (LeaseStatus lease : status.leases()) {
-                    known.put(new Subject("member", lease.id()), lease.tenant());
-                }
-                for (MemberStatus member : status.members()) {
-                    Claims claims = member.claims();
-                    if (claims != null) {
-                        known.put(new Subject("member", member.handle()), claims.tenant());
-                        known.merge(
-                                new Subject("member", member.host()),
-                                claims.tenant(),
-                                BinaryOperator.minBy(Comparator.naturalOrder()));
-                    }
-                }
-                status.applications()
-                        .forEach(application ->
-                                known.put(Subject.application(application.name()), application.tenant()));
-            }
-            return known.getOrDefault(
-                    MEMBER_KINDS.contains(subject.kind()) ? new Subject("member", subject.name()) : subject, "");
-        };
     }
 }

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.util.HashMap;
@@ -27,11 +26,7 @@ record Reporters(Map<String, String> backends, Set<String> present) {
         view.all().stream().filter(one -> view.isAlive(one.id())).forEach(one -> present.add(name(one)));
         for (MemberStatus member : members) {
             if (member.role() == Role.BACKEND) {
-                Claims claims = member.claims();
-                // Use host names only for the operator's backends. A tenant could report a false host name to pose as
-                // another machine.
-                String name =
-                        "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
+                String name = "the backend " + member.host();
                 backends.put(member.handle(), name);
                 if (member.condition() == MemberStatus.Condition.CONFIRMED) {
                     present.add(name);

@@ -126,12 +126,10 @@ public final class MachineResource implements Feature, MembershipEvents {
                     member.map(MemberStatus::address).or(() -> listing.present().map(Member::address));
             boolean away = listing.present().isEmpty();
             // The console normally shows one row per machine. A process gets a separate row if it needs its own Revoke
-            // button (tenants) or a warning about an outdated secret.
-            boolean needsOwnRow = !listing.claims().isOperator() || !listing.hasPresentSecret();
-            // Show the full name if the short one is ambiguous. Always show it for a tenant's backend, which could
-            // otherwise pose as one of the operator's machines.
-            boolean needsFullName =
-                    !listing.claims().isOperator() || namesakes.getOrDefault(roleAndDisplayName(listing), 0L) > 1;
+            // button (if limited) or a warning about an outdated secret.
+            boolean needsOwnRow = !listing.claims().allowsAllRoutes() || !listing.hasPresentSecret();
+            // Show the full name if the short one is ambiguous.
+            boolean needsFullName = namesakes.getOrDefault(roleAndDisplayName(listing), 0L) > 1;
             machines.add(new MachineEntry(
                     listing.name(),
                     needsFullName ? listing.name() : ClusterIdentity.displayName(listing.name()),
@@ -142,7 +140,6 @@ public final class MachineResource implements Feature, MembershipEvents {
                     address.map(AddressText::of),
                     address.map(AddressText::host),
                     ClaimsJson.texts(listing.claims()),
-                    !listing.claims().isOperator(),
                     host,
                     member.filter(MemberStatus::self).isPresent(),
                     shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),

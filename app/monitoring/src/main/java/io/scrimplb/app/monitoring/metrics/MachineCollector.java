@@ -5,10 +5,8 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.HostLoad;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,13 +19,10 @@ import java.util.function.Supplier;
  * backend disappear when it leaves or stops responding. Thread-safe.
  */
 public final class MachineCollector implements MultiCollector {
-    /** Maximum number of exported machines. Each has six series. The operator's machines take precedence. */
+    /** Maximum number of exported machines. Each has six series. */
     static final int MAX_MACHINES = 500;
 
-    /** Maximum number of exported machines among the tenants' backends that have the same claims. */
-    static final int MAX_MACHINES_PER_TENANT = 50;
-
-    private static final String[] LABELS = {"machine", "address", "owner"};
+    private static final String[] LABELS = {"machine", "address"};
 
     private final Supplier<List<MemberStatus>> members;
     private final Function<String, Optional<HostLoad>> loads;
@@ -84,24 +79,16 @@ public final class MachineCollector implements MultiCollector {
         List<MemberStatus> responding = new ArrayList<>(members.get());
         responding.removeIf(member -> member.condition() == MemberStatus.Condition.SUSPECTED
                 || member.condition() == MemberStatus.Condition.AWAY);
-        responding.sort(Comparator.comparing(MachineCollector::isTenant));
         Map<List<String>, HostLoad> machines = new HashMap<>();
-        Map<Optional<Claims>, Integer> shares = new HashMap<>();
         for (MemberStatus member : responding) {
             HostLoad load = loads.apply(member.id()).orElse(null);
             if (load == null) {
                 continue;
             }
-            // The owner is a label so that a tenant cannot supply figures for one of the operator's machines.
-            boolean tenant = isTenant(member);
-            List<String> labels =
-                    List.of(member.host(), AddressText.host(member.address()), tenant ? "tenant" : "operator");
+            List<String> labels = List.of(member.host(), AddressText.host(member.address()));
             if (machines.containsKey(labels)) {
                 machines.merge(labels, load, MachineCollector::later);
-            } else if (machines.size() < MAX_MACHINES
-                    && (!tenant
-                            || shares.merge(Optional.ofNullable(member.claims()), 1, Integer::sum)
-                                    <= MAX_MACHINES_PER_TENANT)) {
+            } else if (machines.size() < MAX_MACHINES) {
                 machines.put(labels, load);
             }
         }
@@ -115,10 +102,5 @@ public final class MachineCollector implements MultiCollector {
 
     private static long sentBytes(HostLoad load) {
         return load.network().map(HostLoad.Traffic::sentBytes).orElse(0L);
-    }
-
-    private static boolean isTenant(MemberStatus member) {
-        Claims claims = member.claims();
-        return !member.self() && (claims == null || !claims.isOperator());
     }
 }

@@ -2,8 +2,6 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.seed.io.JsonBinding;
 import java.io.IOException;
@@ -20,8 +18,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** The most recent events that this load balancer has seen. Thread-safe; never blocks for long. */
 public final class EventLog {
@@ -29,7 +25,7 @@ public final class EventLog {
      * Maximum number of events. A full log typically takes about 300 kB.
      *
      * <p>When the log is full, the oldest event of the most common kind is evicted. This keeps a noisy application from
-     * pushing out the record of operator actions. All tenant events count as one kind.
+     * pushing out the record of operator actions.
      */
     static final int CAPACITY = 1_000;
 
@@ -39,26 +35,13 @@ public final class EventLog {
     /** The earliest believable date. Anything earlier means that the system clock is not set yet. */
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
-    private record Entry(Instant time, ClusterEvent event) {
-        /**
-         * Returns the event's category. When the log is full, it drops an event from the largest category. All tenants
-         * share one category, so a flood of their events cannot push out the operator's.
-         */
-        String group() {
-            return event.byTenant()
-                            || (event.revision().isEmpty()
-                                    && ApplicationNames.isQualified(
-                                            event.target().application()))
-                    ? "@"
-                    : event.kind();
-        }
-    }
+    private record Entry(Instant time, ClusterEvent event) {}
 
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
 
-    /** The number of events in each group. A full log evicts from the largest group. */
-    private final Map<String, Integer> groups = new HashMap<>();
+    /** The number of events of each kind. */
+    private final Map<String, Integer> kinds = new HashMap<>();
 
     private long added;
 
@@ -84,7 +67,7 @@ public final class EventLog {
             evict();
         }
         entries.addLast(entry);
-        groups.merge(entry.group(), 1, Integer::sum);
+        kinds.merge(entry.event().kind(), 1, Integer::sum);
     }
 
     /**
@@ -103,19 +86,19 @@ public final class EventLog {
     private List<Entry> takeAll() {
         List<Entry> all = List.copyOf(entries);
         entries.clear();
-        groups.clear();
+        kinds.clear();
         return all;
     }
 
     private void evict() {
         String frequent =
-                Collections.max(groups.entrySet(), Map.Entry.comparingByValue()).getKey();
+                Collections.max(kinds.entrySet(), Map.Entry.comparingByValue()).getKey();
         Iterator<Entry> oldest = entries.iterator();
-        while (!oldest.next().group().equals(frequent)) {
+        while (!oldest.next().event().kind().equals(frequent)) {
             continue;
         }
         oldest.remove();
-        groups.merge(frequent, -1, Integer::sum);
+        kinds.merge(frequent, -1, Integer::sum);
     }
 
     /** Returns a counter that increases with each change to the log. */
@@ -170,7 +153,6 @@ public final class EventLog {
                         event.revision())) {
                     out.writeUTF(text);
                 }
-                out.writeBoolean(event.byTenant());
             }
         }
     }
@@ -184,31 +166,11 @@ public final class EventLog {
                     new ClusterEvent(
                             ClusterEvent.Severity.valueOf(in.readUTF()),
                             in.readUTF().intern(),
-                            readTarget(in.readUTF()),
+                            JsonBinding.STANDARD.fromText(in.readUTF(), ClusterEvent.Target.class),
                             in.readUTF(),
-                            in.readUTF(),
-                            in.readBoolean())));
+                            in.readUTF())));
         }
         all.addAll(takeAll());
         all.forEach(entry -> append(entry.time, entry.event));
-    }
-
-    /**
-     * Parses an event's target from the history file. Accepts both JSON and the legacy text format, such as {@code
-     * application blog}.
-     */
-    static ClusterEvent.Target readTarget(String saved) {
-        if (saved.startsWith("{")) {
-            return JsonBinding.STANDARD.fromText(saved, ClusterEvent.Target.class);
-        }
-        Matcher object = Pattern.compile(
-                        "(?:application |applications/)(.*)|(?:backend|load balancer) (.*?)(?:-[0-9a-f]{8})?")
-                .matcher(saved);
-        if (!object.matches()) {
-            return ClusterEvent.Target.named(saved);
-        }
-        return object.group(1) != null
-                ? new ClusterEvent.Target(saved, object.group(1), object.group(1), "")
-                : new ClusterEvent.Target(saved, ClusterIdentity.displayName(object.group(2)), "", object.group(2));
     }
 }

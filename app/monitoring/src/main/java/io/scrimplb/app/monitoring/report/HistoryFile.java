@@ -33,7 +33,7 @@ final class HistoryFile {
     /** Larger files are saved less often to limit disk wear, but the interval never exceeds 15 minutes. */
     private static final Duration LONGEST_PAUSE = Duration.ofMinutes(15);
 
-    private static final int FORMAT = 1;
+    private static final int FORMAT = 2;
 
     interface Writer {
         void write(Output out) throws IOException;
@@ -96,16 +96,15 @@ final class HistoryFile {
         return Base64.getEncoder().encodeToString(compressed.toByteArray());
     }
 
-    /** Decodes a file. The checksum is verified first, so the reader never sees corrupt data. */
+    /** Verifies the checksum of a file and decodes it. A file in another format is ignored. */
     static void decode(String text, Reader reader) throws IOException {
         byte[] compressed = Base64.getDecoder().decode(text);
         try (Input whole = new Input(compressed);
                 Input in = new Input(compressed)) {
             whole.transferTo(OutputStream.nullOutputStream());
-            if (in.readByte() != FORMAT) {
-                throw new IOException("unknown format");
+            if (in.readByte() == FORMAT) {
+                reader.read(in);
             }
-            reader.read(in);
         }
     }
 

@@ -5,7 +5,6 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -14,8 +13,6 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.ClusterEvent.Target;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +23,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Finds out what has changed between two snapshots of the status, and returns it as events. Stateless. */
 final class StatusChanges {
@@ -57,29 +53,7 @@ final class StatusChanges {
         changes.applications();
         changes.certificates();
         changes.problems();
-        changes.markTenants();
         return changes.events;
-    }
-
-    /**
-     * Marks the events that concern tenants' backends. The event log limits such events, so that a tenant cannot flood
-     * it.
-     */
-    private void markTenants() {
-        if (events.isEmpty()) {
-            return;
-        }
-        Set<String> objects = new HashSet<>();
-        for (MemberStatus member : Stream.concat(before.members().stream(), after.members().stream())
-                .toList()) {
-            Claims claims = member.claims();
-            if (member.role() == Role.BACKEND && (claims == null || !claims.isOperator())) {
-                for (String kind : List.of("backend", "member", "tunnel of")) {
-                    objects.add(new Subject(kind, member.handle()).toString());
-                }
-            }
-        }
-        events.replaceAll(event -> objects.contains(event.object()) ? event.causedByTenant() : event);
     }
 
     private static <K, T> Map<K, T> by(List<T> all, Function<T, K> key) {
@@ -254,35 +228,20 @@ final class StatusChanges {
         Set<String> now = texts(after);
         for (Problem problem : after.problems()) {
             if (!hasOwnEvent(problem) && !known.contains(text(problem))) {
-                addProblemEvent(
-                        problem,
-                        new ClusterEvent(
-                                problem.severity() == Problem.Severity.ERROR
-                                        ? ClusterEvent.Severity.ERROR
-                                        : ClusterEvent.Severity.WARNING,
-                                "problem-began",
-                                Target.of(problem),
-                                problem.message()));
+                events.add(new ClusterEvent(
+                        problem.severity() == Problem.Severity.ERROR
+                                ? ClusterEvent.Severity.ERROR
+                                : ClusterEvent.Severity.WARNING,
+                        "problem-began",
+                        Target.of(problem),
+                        problem.message()));
             }
         }
         for (Problem problem : before.problems()) {
             if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
-                addProblemEvent(
-                        problem,
-                        ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
+                events.add(ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
             }
         }
-    }
-
-    /**
-     * Adds an event about a problem, and notes whether a tenant caused it. Tenants' applications are recognized by
-     * names like {@code blog@example.com}.
-     */
-    private void addProblemEvent(Problem problem, ClusterEvent event) {
-        Subject subject = problem.subject();
-        boolean byTenant =
-                ApplicationNames.isQualified(subject.name()) && !subject.kind().equals("certificates of");
-        events.add(byTenant ? event.causedByTenant() : event);
     }
 
     private static Set<String> texts(Status status) {

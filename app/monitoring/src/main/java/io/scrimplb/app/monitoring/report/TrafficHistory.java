@@ -227,8 +227,7 @@ public final class TrafficHistory {
     }
 
     /**
-     * Creates charts for newly active applications, evicting idle applications' charts if necessary. The operator's
-     * applications always take priority over tenants' applications, even busy ones.
+     * Creates charts for newly active applications, evicting idle applications' charts if necessary.
      */
     private void admit() {
         applications.values().removeIf(history -> history.idleSamples > EXPIRED_SAMPLES);
@@ -237,7 +236,7 @@ public final class TrafficHistory {
             if (!applications.containsKey(name) && applications.size() >= maxApplications) {
                 expendable = expendable == null ? expendable() : expendable;
                 String other = expendable.peek();
-                if (other == null || !makesRoom(other, name)) {
+                if (other == null || !isIdle(other)) {
                     continue;
                 }
                 applications.remove(expendable.remove());
@@ -247,21 +246,18 @@ public final class TrafficHistory {
     }
 
     /**
-     * Returns the applications that have charts, sorted in eviction order. Tenants' applications come before the
-     * operator's. Within each group, the application that has been idle longest comes first.
+     * Returns the applications that have charts, starting with the one that has been idle longest.
      */
     private Deque<String> expendable() {
         return applications.entrySet().stream()
-                .sorted(Comparator.comparing((Map.Entry<String, History> one) -> ledger.isOfOperator(one.getKey()))
-                        .thenComparingInt(one -> -one.getValue().idleSamples))
+                .sorted(Comparator.comparingInt(one -> -one.getValue().idleSamples))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }
 
-    private boolean makesRoom(String present, String fresh) {
-        boolean idle = Objects.requireNonNull(applications.get(present)).idleSamples > IDLE_SAMPLES
+    private boolean isIdle(String present) {
+        return Objects.requireNonNull(applications.get(present)).idleSamples > IDLE_SAMPLES
                 && !uncharted.containsKey(present);
-        return ledger.isOfOperator(present) == ledger.isOfOperator(fresh) ? idle : ledger.isOfOperator(fresh);
     }
 
     /** Returns the requested series in the format that {@link HistoryMerge} expects. */

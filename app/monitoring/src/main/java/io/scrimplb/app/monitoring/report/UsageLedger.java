@@ -54,12 +54,6 @@ final class UsageLedger {
     private static final List<HistorySpan> SPANS = List.of(HistorySpan.values());
 
     /**
-     * Placeholder for a tenant that is not known yet. An application's traffic can be recorded before the first status
-     * poll identifies its tenant.
-     */
-    private static final String UNKNOWN_TENANT = "?";
-
-    /**
      * States that make an endpoint a last resort: it receives requests only if no better endpoint is available. Since
      * it can still serve them, its application counts as up.
      */
@@ -82,7 +76,6 @@ final class UsageLedger {
          */
         private Usage open = Usage.NONE;
 
-        private String tenant = UNKNOWN_TENANT;
         private State state = State.UNCOUNTED;
         private long absentSeconds;
         private long requestMillis;
@@ -182,7 +175,6 @@ final class UsageLedger {
                 new IdentityHashMap<>(status.applications().size()));
         for (ApplicationStatus application : status.applications()) {
             Account account = account(application.name());
-            account.tenant = application.tenant();
             account.state = closed.test(application.name())
                     ? State.UNCOUNTED
                     : isAvailable(application) ? State.UP : State.DOWN;
@@ -190,7 +182,6 @@ final class UsageLedger {
             present.add(account);
         }
         Account total = account(TOTAL);
-        total.tenant = "";
         Usage up = Usage.time(seconds, 0);
         Usage down = Usage.time(0, seconds);
         for (Account account : accounts.values()) {
@@ -294,32 +285,16 @@ final class UsageLedger {
 
     /**
      * Returns the application names, most important first. When space runs out, the least important applications lose
-     * their usage records. The sort criteria are:
-     *
-     * <ol>
-     * <li>The operator's applications before tenants' applications.
-     * <li>Existing applications before removed applications.
-     * <li>Tenants with few applications before tenants with many.
-     * </ol>
+     * their usage records. These are the ones that were removed longest ago.
      */
     private List<String> byImportance() {
-        Map<String, Integer> counts = new HashMap<>();
-        accounts.values().forEach(account -> counts.merge(account.tenant, 1, Integer::sum));
-        Comparator<Account> order = Comparator.comparing((Account account) -> !account.tenant.isEmpty())
-                .thenComparing(account -> account.absentSeconds > 0)
-                .thenComparingInt(account -> counts.getOrDefault(account.tenant, 0))
-                .thenComparingLong(account -> account.absentSeconds);
+        Comparator<Account> order = Comparator.comparingLong(account -> account.absentSeconds);
         return accounts.entrySet().stream()
                 .sorted(Comparator.comparing((Map.Entry<String, Account> entry) ->
                                 !entry.getKey().equals(TOTAL))
                         .thenComparing(Map.Entry::getValue, order))
                 .map(Map.Entry::getKey)
                 .toList();
-    }
-
-    synchronized boolean isOfOperator(String application) {
-        Account account = accounts.get(application);
-        return account != null && account.tenant.isEmpty();
     }
 
     /**
@@ -363,7 +338,6 @@ final class UsageLedger {
                 out.writeUTF(name);
                 out.writeByte(span);
                 if (span == HistorySpan.MONTH.ordinal()) {
-                    out.writeUTF(account.tenant);
                     out.writeByte(account.state.ordinal());
                     out.writeInt((int) account.absentSeconds);
                     out.writeLong(account.requestMillis);
@@ -383,7 +357,6 @@ final class UsageLedger {
             Account account = saved.computeIfAbsent(in.readUTF(), first -> new Account());
             int span = in.readByte();
             if (span == HistorySpan.MONTH.ordinal()) {
-                account.tenant = in.readUTF().intern();
                 account.state = State.values()[in.readByte()];
                 account.absentSeconds = in.readInt();
                 account.requestMillis = in.readLong();

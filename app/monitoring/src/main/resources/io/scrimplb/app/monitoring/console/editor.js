@@ -96,7 +96,7 @@ async function plan(values, start, wantsHttps, hashes) {
 }
 
 function Place({ values, field, machines }) {
-  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away' && !one.tenant);
+  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
@@ -278,16 +278,13 @@ function Form({ start, onCommand }) {
 function Command({ name, invitation, flag, domain, machines: before }) {
   const { site } = useContext(Shared), resource = useResource(applicationPath(name), 2000), application = resource.data;
   const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
-  const problems = application ? application.problems ?? [] : site.problems.filter(problem => applicationOf(problem)?.split('@')[0] === name);
-  const tenants = before.filter(one => one.tenant).map(one => one.name);
+  const problems = application ? application.problems ?? [] : site.problems.filter(problem => applicationOf(problem) === name);
   return html`
     <${Card} id="paste" title="On the machine of ${name}">
       ${invitation ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.label} has joined`} />`
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
-      ${!invitation && tenants.length > 0 && html`
-        <p class="failure">Do not run this on ${list(tenants.slice(0, 5))} or any other tenant machine: the application would be public there, without the settings that you entered here.</p>`}
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
       ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}

@@ -32,7 +32,6 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
-import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.AddressText;
@@ -59,7 +58,6 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -79,7 +77,6 @@ class AlertsTest {
     private final List<ManualWorker> workers = new ArrayList<>();
     private final TestClock clock = new TestClock();
     private final List<Problem> problems = new ArrayList<>();
-    private final List<ApplicationStatus> ofTenants = new ArrayList<>();
     private final List<String> untroubled = new ArrayList<>();
     private final List<MemberStatus> members = new ArrayList<>();
     private final List<Runnable> stops = new ArrayList<>();
@@ -167,7 +164,7 @@ class AlertsTest {
         }
         own.replaceAll(problem -> problem.withMachine(balancer));
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
-        List<ApplicationStatus> all = new ArrayList<>(ofTenants);
+        List<ApplicationStatus> all = new ArrayList<>();
         all.add(blog);
         return new Status(
                 "1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of(), List.of());
@@ -461,36 +458,5 @@ class AlertsTest {
         assertThat(began.body()).isEqualTo("blog is down: start it");
         recover();
         assertThat(next().title()).isEqualTo("Solved: blog is down");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void aTenantUsesUpOnlyItsOwnAlerts(boolean lost) {
-        recover();
-        for (int i = 0; i < 30; i++) {
-            String host = i + ".evil.test";
-            ofTenants.add(new ApplicationStatus(
-                    "a@" + host,
-                    "http",
-                    TestRoutes.of(":443 " + host + "/"),
-                    lost ? List.of() : endpoints,
-                    null,
-                    0,
-                    RolloutStatus.NONE,
-                    "*.evil.test"));
-            problems.add(TestProblems.inCondition(
-                    Subject.application("a@" + host),
-                    lost ? Problem.DOWN : "",
-                    "a@" + host + " needs attention",
-                    "fails"));
-        }
-        start(1, webhook(Format.NTFY, null));
-        assertThat(Stream.generate(this::next).limit(ProblemIncidents.QUOTA + 1).map(Request::title))
-                .anyMatch(title -> title.contains("(others of *.evil.test)"));
-
-        Subject own = Subject.application("blog");
-        problems.add(TestProblems.of(own, "fails", Instant.EPOCH));
-
-        assertThat(next().title()).isEqualTo("blog needs attention");
     }
 }

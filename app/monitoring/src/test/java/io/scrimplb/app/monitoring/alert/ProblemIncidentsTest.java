@@ -25,8 +25,7 @@ class ProblemIncidentsTest {
     private static final Reporters NOBODY = new Reporters(Map.of(), Set.of());
     private static final Duration AFTER = Duration.ofMinutes(1);
 
-    private static final String OTHERS =
-            "application (others of *.evil.test) has too many problems to send a separate alert for each";
+    private static final String OTHERS = "application (others) has too many problems to send a separate alert for each";
 
     private final ProblemIncidents incidents = new ProblemIncidents();
     private final IncidentTable table = new IncidentTable();
@@ -36,19 +35,7 @@ class ProblemIncidentsTest {
     private void last(int seconds, List<Problem> problems) {
         for (int i = 0; i < seconds; i += 5) {
             now = now.plusSeconds(5);
-            table.update(
-                            "a",
-                            incidents.find(
-                                    SELF,
-                                    problems,
-                                    subject -> subject.name().isEmpty() ? "" : "*.evil.test",
-                                    NOBODY,
-                                    AFTER,
-                                    now),
-                            Map.of(),
-                            NOBODY,
-                            AFTER,
-                            now)
+            table.update("a", incidents.find(SELF, problems, NOBODY, AFTER, now), Map.of(), NOBODY, AFTER, now)
                     .forEach(message -> sent.add(message.title()));
         }
     }
@@ -62,8 +49,8 @@ class ProblemIncidentsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
-    void aTenantNeitherFloodsTheWebhooksNorHidesOtherKinds(int count) {
-        for (int round = 0; round < 25; round++) {
+    void applicationsNeitherFloodTheWebhooksNorHideOtherKinds(int count) {
+        for (int round = 0; round < ProblemIncidents.QUOTA + 2; round++) {
             last(70, applications(round + "-", count));
             last(40, List.of());
         }

@@ -17,12 +17,13 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 final class AuthCheckTest {
 
-    private static final AuthSpec AUTH = new AuthSpec(Map.of(), "sso", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+    private static final AuthSpec AUTH = new AuthSpec(Map.of(), "sso", List.of(), List.of(), Optional.empty());
 
     private static UpstreamSpec at(String name, String host, int port) {
         return new UpstreamSpec(

@@ -24,43 +24,32 @@ class MachineCollectorTest {
     private final Map<String, HostLoad> loads = new HashMap<>();
 
     @Test
-    void eachRespondingMachineHasOneSeriesWhichATenantCannotTakeOver() throws IOException {
-        add("web", "10.0.0.1", tenant(0), Condition.CONFIRMED, Long.MAX_VALUE);
-        add("web", "10.0.0.1", Claims.UNLIMITED, Condition.CONFIRMED, 5);
-        add("web", "10.0.0.1", Claims.UNLIMITED, Condition.CONFIRMED, 6);
-        add("web", "10.0.0.2", Claims.UNLIMITED, Condition.CONFIRMED, 7);
-        add("silent", "10.0.0.3", Claims.UNLIMITED, Condition.SUSPECTED, 8);
-        add("gone", "10.0.0.4", Claims.UNLIMITED, Condition.AWAY, 9);
+    void eachRespondingMachineHasOneSeries() throws IOException {
+        add("web", "10.0.0.1", Condition.CONFIRMED, 5);
+        add("web", "10.0.0.1", Condition.CONFIRMED, 6);
+        add("web", "10.0.0.2", Condition.CONFIRMED, 7);
+        add("silent", "10.0.0.3", Condition.SUSPECTED, 8);
+        add("gone", "10.0.0.4", Condition.AWAY, 9);
 
         assertThat(sentBytes())
                 .containsExactly(
-                        "{address=\"10.0.0.1\",machine=\"web\",owner=\"operator\"} 6.0",
-                        "{address=\"10.0.0.1\",machine=\"web\",owner=\"tenant\"} 9.223372036854776E18",
-                        "{address=\"10.0.0.2\",machine=\"web\",owner=\"operator\"} 7.0");
+                        "{address=\"10.0.0.1\",machine=\"web\"} 6.0", "{address=\"10.0.0.2\",machine=\"web\"} 7.0");
     }
 
     @Test
-    void tenantsHaveAShareAndCannotDisplaceTheOperator() throws IOException {
+    void theNumberOfMachinesIsLimited() throws IOException {
         for (int i = 0; i < 2_000; i++) {
-            add("t" + i / 100 + "-" + i, "10.0.0.1", tenant(i / 100), Condition.CONFIRMED, 1);
+            add("t" + i, "10.0.0.1", Condition.CONFIRMED, 1);
         }
-        add("web", "10.0.0.2", Claims.UNLIMITED, Condition.CONFIRMED, 1);
+        add("web", "10.0.0.2", Condition.CONFIRMED, 1);
 
-        assertThat(sentBytes())
-                .hasSize(MachineCollector.MAX_MACHINES)
-                .anyMatch(line -> line.contains("operator"))
-                .filteredOn(line -> line.contains("t0-"))
-                .hasSize(MachineCollector.MAX_MACHINES_PER_TENANT);
+        assertThat(sentBytes()).hasSize(MachineCollector.MAX_MACHINES);
     }
 
-    private static Claims tenant(int number) {
-        return new Claims(List.of("tenant" + number + ".test"), List.of());
-    }
-
-    private void add(String name, String address, Claims claims, Condition condition, long sentBytes) {
+    private void add(String name, String address, Condition condition, long sentBytes) {
         String id = "id" + members.size();
         members.add(new MemberStatus(
-                id, id, name, Role.BACKEND, new InetSocketAddress(address, 1), condition, false, claims));
+                id, id, name, Role.BACKEND, new InetSocketAddress(address, 1), condition, false, Claims.UNLIMITED));
         loads.put(id, new HostLoad(0.5, 2, 1, 2, Optional.of(new HostLoad.Traffic(0, sentBytes))));
     }
 

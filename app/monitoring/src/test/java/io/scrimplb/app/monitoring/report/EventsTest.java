@@ -40,7 +40,9 @@ final class EventsTest {
     }
 
     private void happens(String balancer, String message) {
-        fleet.get(balancer).events.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), message));
+        fleet.get(balancer)
+                .events
+                .add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("listener 80"), message));
     }
 
     private JsonNode events(String since) {
@@ -81,7 +83,7 @@ final class EventsTest {
     void theOldestEventMakesRoomAndTimesAreUnique() {
         EventLog log = new EventLog(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         for (int i = 0; i < EventLog.CAPACITY + 5; i++) {
-            log.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), "m" + i));
+            log.add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("listener 80"), "m" + i));
         }
 
         JsonNode events = log.since("");
@@ -95,9 +97,11 @@ final class EventsTest {
     void anApplicationThatChangesAllTheTimeDoesNotRemoveWhatOperatorsDid() {
         EventLog log = new EventLog(Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
         log.add(ClusterEvent.info(
-                "configuration-changed", EventLog.readTarget("applications/blog"), "changed by alice"));
+                "configuration-changed",
+                new ClusterEvent.Target("applications/blog", "blog", "blog", ""),
+                "changed by alice"));
         for (int i = 0; i < 2 * EventLog.CAPACITY; i++) {
-            log.add(ClusterEvent.info("version-started", EventLog.readTarget("application noisy"), "version " + i));
+            log.add(ClusterEvent.info("version-started", ClusterEvent.Target.ofApplication("noisy"), "version " + i));
         }
 
         assertThat(log.since("")).hasSize(EventLog.CAPACITY);
@@ -105,27 +109,14 @@ final class EventsTest {
     }
 
     @Test
-    void tenantsWithEverNewNamesDoNotRemoveTheSameKindOfEventOfTheOperator() {
-        EventLog log = new EventLog(new TestClock());
-        log.add(ClusterEvent.error("application-lost", EventLog.readTarget("application blog"), "the operator's"));
-
-        for (int i = 0; i < 2 * EventLog.CAPACITY; i++) {
-            log.add(ClusterEvent.error(
-                    "application-lost", EventLog.readTarget("application a" + i + "@example.org"), "a tenant's"));
-        }
-
-        assertThat(log.since("").path(0).path("message").asText()).isEqualTo("the operator's");
-    }
-
-    @Test
     void eventsFromAClockThatWasAheadDoNotStayInTheFuture() {
         TestClock clock = new TestClock();
         EventLog log = new EventLog(clock);
         clock.advance(Duration.ofDays(365));
-        log.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "first"));
+        log.add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("dns"), "first"));
         clock.advance(Duration.ofDays(-365));
 
-        log.add(ClusterEvent.info("problem-ended", EventLog.readTarget("dns"), "second"));
+        log.add(ClusterEvent.info("problem-ended", ClusterEvent.Target.named("dns"), "second"));
 
         assertThat(log.since("").findValuesAsText("message")).containsExactly("first", "second");
         assertThat(log.changed().orElseThrow()).isBefore(clock.instant().plusSeconds(1));
@@ -135,13 +126,16 @@ final class EventsTest {
     void theNewestEventsOfAnApplicationIncludeTheChangesOfItsDocument() {
         fleet.get("lb-a")
                 .events
-                .add(ClusterEvent.info("application-appeared", EventLog.readTarget("application blog"), "too old"));
+                .add(ClusterEvent.info("application-appeared", ClusterEvent.Target.ofApplication("blog"), "too old"));
         fleet.get("lb-b")
                 .events
-                .add(ClusterEvent.info("configuration-changed", EventLog.readTarget("applications/blog"), "changed"));
+                .add(ClusterEvent.info(
+                        "configuration-changed",
+                        new ClusterEvent.Target("applications/blog", "blog", "blog", ""),
+                        "changed"));
         fleet.get("lb-a")
                 .events
-                .add(ClusterEvent.info("application-lost", EventLog.readTarget("application blog"), "lost"));
+                .add(ClusterEvent.info("application-lost", ClusterEvent.Target.ofApplication("blog"), "lost"));
         happens("lb-b", "of something else");
 
         assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog").text())
@@ -225,7 +219,7 @@ final class EventsTest {
     private static JsonNode list(Instant... times) {
         ArrayNode list = JsonNodeFactory.instance.arrayNode();
         for (Instant time : times) {
-            ClusterEvent.info("endpoint-ejected", EventLog.readTarget("application blog"), "x")
+            ClusterEvent.info("endpoint-ejected", ClusterEvent.Target.ofApplication("blog"), "x")
                     .writeTo(list.addObject().put("time", time.toString()));
         }
         return list;

@@ -8,7 +8,6 @@ import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.testing.TestClock;
@@ -221,23 +220,6 @@ final class HistoryTest {
         pass(STEP, "lb-a");
 
         assertThat(charted("a", "b", "c", "d")).containsExactly("b", "c", "d");
-    }
-
-    @Test
-    void theChartsOfTenantsMakeRoomForTheOperatorsAndNeverTheOtherWayRound() {
-        MonitoredBalancer at = fleet.get("lb-a");
-        Stream.of("a", "b", "c")
-                .forEach(name -> at.applications.add(new ApplicationStatus(name, "http", List.of(), List.of(), null)));
-        at.history.ledger().observe(at.status(), name -> false, at.clock.millis(), nanos);
-        Stream.of("a", "b", "x@t").forEach(name -> requests("lb-a", name, 1, 200, 1));
-        pass(STEP, "lb-a");
-        requests("lb-a", "c", 1, 200, 1);
-        pass(Duration.ofHours(1), "lb-a");
-
-        requests("lb-a", "y@t", 1, 200, 1);
-        pass(STEP, "lb-a");
-
-        assertThat(charted("a", "b", "c", "x@t", "y@t")).containsExactly("a", "b", "c");
     }
 
     @Test

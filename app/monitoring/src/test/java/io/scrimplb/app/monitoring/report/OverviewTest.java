@@ -169,8 +169,8 @@ final class OverviewTest {
     @Test
     void protectionIsOnlyWhatIsInForceForTheDomainsOfTheApplication() {
         offer("blog", ":443 a.test/", ":443 b.test/");
-        AuthSpec password = new AuthSpec(Map.of("anna", "hash"), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
-        AuthSpec login = new AuthSpec(Map.of(), "office", List.of(), List.of(), AuthSpec.Scope.UNKNOWN);
+        AuthSpec password = new AuthSpec(Map.of("anna", "hash"), "", List.of(), List.of(), Optional.empty());
+        AuthSpec login = new AuthSpec(Map.of(), "office", List.of(), List.of(), Optional.empty());
         upstreams.add(UpstreamSpec.local(
                 "blog",
                 when(List.of(), List.of("/admin"), password),
@@ -218,7 +218,7 @@ final class OverviewTest {
                 counters.transferred(0, random.nextInt(1 << 20), random.nextInt(1 << 30));
                 balancer.traffic.applications.add(counters);
                 balancer.events.add(ClusterEvent.info(
-                        "application-appeared", EventLog.readTarget("application " + name), "is offered by web1"));
+                        "application-appeared", ClusterEvent.Target.ofApplication(name), "is offered by web1"));
             }
         }
         sample();
@@ -303,7 +303,7 @@ final class OverviewTest {
                 .forEach(revision -> asked.events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
-                        EventLog.readTarget("applications/blog"),
+                        new ClusterEvent.Target("applications/blog", "blog", "blog", ""),
                         "changed by anna",
                         revision)));
 

@@ -67,7 +67,7 @@ final class SavedHistoryTest {
         Run live(int from, int to) {
             var endpoint = new EndpointStatus("web", "10.0.0.1:80", 100, null, false, 0, Map.of());
             balancer.applications.add(new ApplicationStatus(
-                    "blog", "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE, ""));
+                    "blog", "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE));
             for (int second = from; second <= to; second += 10) {
                 Duration age = Duration.ofSeconds(second - from);
                 long millis = balancer.clock.millis() + second * 1000L;
@@ -142,7 +142,7 @@ final class SavedHistoryTest {
     @Test
     void aKillLosesOnlyWhatCameSinceTheLastPause() {
         Run first = new Run(false).serve(3).sample(SavedHistory.PAUSE);
-        first.balancer.events.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "just before"));
+        first.balancer.events.add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("dns"), "just before"));
         first.serve(1).sample(SavedHistory.PAUSE).kill();
 
         Run second = new Run(false);
@@ -187,7 +187,7 @@ final class SavedHistoryTest {
     @ValueSource(booleans = {true, false})
     void aDamagedFileLosesOnlyItsPartAndIsReplaced(boolean cut) throws IOException {
         Run first = new Run(false).serve(3).sample(Duration.ZERO);
-        first.balancer.events.add(ClusterEvent.info("problem-began", EventLog.readTarget("dns"), "kept"));
+        first.balancer.events.add(ClusterEvent.info("problem-began", ClusterEvent.Target.named("dns"), "kept"));
         first.stop();
         Path file = first.files.path("history-usage");
         byte[] bytes = Base64.getDecoder().decode(Files.readString(file));

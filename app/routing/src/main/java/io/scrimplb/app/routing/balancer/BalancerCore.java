@@ -34,7 +34,6 @@ import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.CredentialProblems;
 import io.scrimplb.app.core.store.credentials.CredentialStore;
-import io.scrimplb.app.core.store.credentials.TenantDomains;
 import io.scrimplb.app.core.store.embedded.EmbeddedStore;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -232,9 +231,6 @@ public final class BalancerCore {
                         heapBytes),
                 peers);
         var revocations = new Revocations(access::admits, control, leases, proxy);
-        var tenantDomains = new TenantDomains(credentials, access.directory(), domains -> {
-            var unused = control.change(changing -> changing.tokenDomains(domains));
-        });
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         var rollouts = new RolloutService(
@@ -280,8 +276,6 @@ public final class BalancerCore {
         opening.last(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access, config::loaded));
             revocations.begin(registry);
-            // The registry must know the tenants' domains before it loads its saved state.
-            registry.tokenDomains(tenantDomains.follow());
         }));
         opening.last(api(rollouts, leases, uncovered), admin);
 

@@ -34,7 +34,7 @@ public interface BalancerExtension {
     /**
      * Reports the hosts that need a certificate. Called on the control thread whenever they change.
      *
-     * @param hosts maps each host name to the rights of its owner (a tenant or the operator)
+     * @param hosts maps each host name to the rights of the source that defines it
      */
     default void certificateHostsChanged(Map<String, Claims> hosts) {}
 

@@ -5,15 +5,12 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ClaimPolicy;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.membership.AddressRange;
 import java.net.InetSocketAddress;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -35,11 +32,9 @@ final class ConfigMapper {
             Set<InetSocketAddress> own,
             SharedConfig shared) {
         TlsConfig tls = config.tls().withOrderingOf(started).with(shared);
-        Map<String, Set<String>> scaled = new HashMap<>();
         Optional<InetSocketAddress> nameServer = Optional.empty();
         Optional<String> consoleDomain = Optional.empty();
         for (RoutingHints hints : config.sections(RoutingHints.class)) {
-            scaled.putAll(hints.scaledApplications());
             nameServer = nameServer.or(hints::nameServer);
             consoleDomain = consoleDomain.or(hints::consoleDomain);
         }
@@ -47,9 +42,8 @@ final class ConfigMapper {
                 config.allowedListenPorts(),
                 config.allowedDomains(),
                 defaultPort(tls, listen),
-                config.defaults().with(shared),
+                config.defaults().with(shared.withFormerNamesClosed()),
                 tls(tls, listen),
-                ApplicationNames.of(shared, scaled),
                 consoleDomain);
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
                 listen.address(),
@@ -57,7 +51,6 @@ final class ConfigMapper {
                 config.timeouts().toSpec(),
                 config.trustedProxies().stream().map(AddressRange::toString).toList(),
                 config.identityProxies().stream().map(AddressRange::toString).toList(),
-                config.timeouts().tenantMaximum(),
                 config.logins(),
                 nameServer);
         return new RegistryPolicy(claims, RegistryPolicy.Retention.defaults(), forwarding, own, shared);

@@ -136,11 +136,6 @@ public enum RoutingProblem implements ProblemCode {
             "{endpoint} gets no requests, because it is an admin address of Scrimp, which must not"
                     + " be exposed to clients.",
             "Correct the application's port, or change admin-address.")),
-    ENDPOINT_REPORTED_BY_TENANT(error(
-            Subject.APPLICATION,
-            "{name} needs attention",
-            "The tenant that runs {endpoint} reports, in its own words: \"{report}\"",
-            "")),
     ENDPOINT_SENDS_SURPLUS(warning(
                     Subject.APPLICATION,
                     "{name} sends more than its responses declare",
@@ -269,8 +264,6 @@ public enum RoutingProblem implements ProblemCode {
             "That machine has more problems than it can report to the load balancers, so some are"
                     + " not listed here.",
             "Run 'scrimp status' on {machine}.")),
-    TENANT_REPORTS_PROBLEM(
-            warning("backend", "The tenant's backend {name} reports a problem", "In its own words: \"{report}\"", "")),
     BALANCER_NOT_RESPONDING(warning(
                     "load balancer",
                     "{name} does not answer",
@@ -356,8 +349,7 @@ public enum RoutingProblem implements ProblemCode {
             "tunnel of",
             "The tunnel of {name} was refused",
             "The backend's applications are not served, because a limit on tunnels has been"
-                    + " reached. A load balancer accepts at most {limit} tunnels in total, and at most"
-                    + " {token-limit} from backends whose join tokens have identical permissions.",
+                    + " reached. A load balancer accepts at most {limit} tunnels.",
             "Free some tunnels by setting 'tunnel' to 'off' on backends that the load balancer can"
                     + " reach directly. Then restart the refused backend.")),
     TOO_MANY_PROBLEMS(warning(

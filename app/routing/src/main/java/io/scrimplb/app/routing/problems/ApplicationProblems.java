@@ -18,7 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +53,7 @@ final class ApplicationProblems {
      * @param machine the machine that last ran the application, or empty if unknown
      * @param invited whether the machine joined by invitation. If so, revoking its access clears the outage report
      */
-    private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
+    private record Lost(String machine, Instant forgottenAt, boolean invited) {}
 
     private final Map<String, Lost> lost = new HashMap<>();
     private List<ApplicationStatus> last = List.of();
@@ -143,7 +143,6 @@ final class ApplicationProblems {
             String machine = before == null ? lastMachine(name) : before.machine();
             Lost missed = new Lost(
                     machine,
-                    application.tenant(),
                     Objects.requireNonNullElse(application.forgottenAt(), Instant.MAX.minus(MISSED_FOR)),
                     machines.absent().contains(machine)
                             || (before != null
@@ -227,9 +226,9 @@ final class ApplicationProblems {
      * every registered application first.
      *
      * @param all the registered applications
-     * @param forgotten called with the tenant name and the problem for each application reported
+     * @param forgotten called with the problem for each application reported
      */
-    void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
+    void finish(List<ApplicationStatus> all, Machines machines, Instant now, Consumer<Problem> forgotten) {
         explanations.clear();
         last = all;
         lastMachines = null;
@@ -246,7 +245,7 @@ final class ApplicationProblems {
                     || now.isAfter(one.forgottenAt().plus(MISSED_FOR))) {
                 lost.remove(name);
             } else {
-                forgotten.accept(one.tenant(), down(name, List.of(withoutEndpoint(name, one, machines))));
+                forgotten.accept(down(name, List.of(withoutEndpoint(name, one, machines))));
             }
         });
     }

@@ -7,9 +7,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -22,18 +20,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
-import java.util.regex.Pattern;
 
 /**
  * Works out why endpoints are failing. It combines information from the proxy, from cluster members and from port
  * probes. Not thread-safe.
  */
 final class EndpointFindings {
-    /**
-     * Matches directory and socket paths that are safe to show in a problem's title. Paths reported by tenants are
-     * untrusted.
-     */
-    private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
 
     /**
      * How long to keep showing an endpoint's last failure after losing contact with its backend. The lack of further
@@ -96,17 +88,13 @@ final class EndpointFindings {
         String target = report.targets().isEmpty() || !endpoint.name().isEmpty()
                 ? null
                 : report.targets().get(port(endpoint));
-        EndpointStatus named = target == null
-                        || (ReportedProblems.isTenant(member)
-                                && !PATH.matcher(target).matches())
-                ? endpoint
-                : endpoint.serving(target);
+        EndpointStatus named = target == null ? endpoint : endpoint.serving(target);
         Problem silent = null;
         List<Problem> notes = List.of();
         for (MemberProblems.Entry entry : report.problems()) {
             if (member != null
                     && entry.kind().equals(Subject.APPLICATION)
-                    && entry.name().equals(UpstreamSpec.localName(application))) {
+                    && entry.name().equals(application)) {
                 placed.add(Map.entry(endpoint.member(), entry));
                 if (entry.endpoint().isEmpty()) {
                     notes = new ArrayList<>(notes);
@@ -204,16 +192,14 @@ final class EndpointFindings {
 
     /**
      * Attaches a configuration file error to the affected application, so that the application does not look healthy.
-     * We trust such a report only from an operator's machine that runs the application. Other problems are returned
+     * We trust such a report only from a machine that runs the application. Other problems are returned
      * unchanged.
      *
      * @param said the subject named in the member's report
      */
     Problem placeFile(MemberStatus member, Subject said, Problem problem) {
-        Claims claims = member.claims();
         boolean offered = said.kind().equals(Subject.APPLICATION_FILE)
                 && !said.name().isEmpty()
-                && (member.self() || (claims != null && claims.isOperator()))
                 && applications.stream()
                         .filter(one -> one.name().equals(said.name()))
                         .flatMap(one -> one.endpoints().stream())

@@ -15,7 +15,6 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AdminState;
@@ -25,14 +24,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Compiles the list of problems known to one load balancer. Thread-safe. */
 public final class ProblemMonitor {
@@ -41,15 +38,6 @@ public final class ProblemMonitor {
      * warnings. If the list is truncated, it says how many problems were omitted.
      */
     static final int MAX_PROBLEMS = 1_000;
-
-    /** Maximum number of problems listed per tenant. */
-    static final int MAX_OF_TENANT = 50;
-
-    /**
-     * The maximum number of machine names that we remember as the operator's. This keeps a tenant from hiding an outage
-     * of the operator's "web1" by naming its own machine "web1".
-     */
-    private static final int MAX_HOSTS = 1_000;
 
     /** The problem list, and the applications annotated with the findings about their endpoints. */
     public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
@@ -77,7 +65,6 @@ public final class ProblemMonitor {
     private final UnaryOperator<String> labels;
     private final ApplicationProblems applications = new ApplicationProblems();
     private final Problems problems = new Problems();
-    private final Set<String> operatorHosts = new LinkedHashSet<>();
 
     /** Probes endpoints that no backend process monitors, such as statically configured endpoints. */
     private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
@@ -169,10 +156,10 @@ public final class ProblemMonitor {
             all.replaceAll(
                     one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
         }
-        Quota quota = new Quota();
-        ofMembers(state, machine, findings, endpoints, quota);
-        ofApplications(state, judged, endpoints, byApplication, now, quota);
-        all.addAll(quota.problems());
+        List<Problem> found = new ArrayList<>();
+        ofMembers(state, machine, findings, endpoints, found);
+        ofApplications(state, judged, endpoints, byApplication, now, found);
+        all.addAll(truncated(found));
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
         machineWithoutEngine(state.members())
                 .ifPresent(host -> all.replaceAll(problem -> blamingEngine(problem, host)));
@@ -219,12 +206,10 @@ public final class ProblemMonitor {
     }
 
     /**
-     * Returns the name of a machine whose container engine is not responding, if there is one. Tenants' machines are
-     * ignored.
+     * Returns the name of a machine whose container engine is not responding, if there is one.
      */
     private Optional<String> machineWithoutEngine(List<MemberStatus> members) {
         return members.stream()
-                .filter(member -> !ReportedProblems.isTenant(member))
                 .filter(member -> reported.of(member).engineOutage())
                 .map(ReportedProblems::displayName)
                 .findFirst();
@@ -287,36 +272,30 @@ public final class ProblemMonitor {
     }
 
     private void ofMembers(
-            State state, String ownMachine, EndpointFindings findings, Map<String, List<Judged>> endpoints, Quota to) {
+            State state,
+            String ownMachine,
+            EndpointFindings findings,
+            Map<String, List<Judged>> endpoints,
+            List<Problem> to) {
         for (MemberStatus member : state.members()) {
-            Claims claims = member.claims();
-            String tenant = claims == null ? "" : claims.tenant();
             boolean backend = member.role() == Role.BACKEND;
             if (member.condition() == MemberStatus.Condition.SUSPECTED) {
-                String name = ReportedProblems.name(member);
+                String name = member.host();
                 to.add(
-                        tenant,
                         backend
                                 ? RoutingProblem.BACKEND_NOT_RESPONDING.about(
                                         name, ReportedProblems.displayName(member), AddressText.of(member.address()))
                                 : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, AddressText.of(member.address())));
             }
             if (backend) {
-                boolean here = tenant.isEmpty() && member.host().equals(ownMachine);
+                boolean here = member.host().equals(ownMachine);
                 findings.rest(member).stream()
                         .filter(entry -> !here || !isAmong(entry, state.listed()))
                         .map(entry -> reported.toProblem(member, entry))
                         .forEach(problem -> {
-                            // Never show a tenant's report as the cause of an outage, because the tenant could be
-                            // lying. Passing an empty map keeps the report from being linked to any endpoint.
-                            if (!isOnlyACause(
-                                    problem, member.host(), ReportedProblems.isTenant(member) ? Map.of() : endpoints)) {
-                                to.add(
-                                        tenant,
-                                        findings.placeFile(
-                                                member,
-                                                problem.subject(),
-                                                ReportedProblems.ofMachine(member, problem)));
+                            if (!isOnlyACause(problem, member.host(), endpoints)) {
+                                to.add(findings.placeFile(
+                                        member, problem.subject(), ReportedProblems.ofMachine(member, problem)));
                             }
                         });
             }
@@ -337,7 +316,7 @@ public final class ProblemMonitor {
             Map<String, List<Judged>> endpoints,
             Map<String, List<Problem>> listed,
             Instant now,
-            Quota to) {
+            List<Problem> to) {
         var machines = new ApplicationProblems.Machines(present(state.members()), state.absent());
         Set<String> down = new HashSet<>();
         for (ApplicationStatus application : judged) {
@@ -347,34 +326,22 @@ public final class ProblemMonitor {
                     endpoints.getOrDefault(name, List.of()),
                     listed.getOrDefault(name, List.of()),
                     machines)) {
-                to.add(application.tenant(), problem);
+                to.add(problem);
                 if (problem.state().equals(Problem.DOWN)) {
                     down.add(name);
                 }
             }
         }
         applications.finish(judged, machines, now, to::add);
-        errorRate.find(
-                judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
+        errorRate.find(judged, down, System.nanoTime(), (application, problem) -> to.add(problem));
     }
 
-    /**
-     * Returns the names of the machines in the cluster. A tenant's machine is skipped if it has the same name as an
-     * operator's machine. Otherwise a tenant could hide the fact that the operator's machine is missing.
-     */
-    private Set<String> present(List<MemberStatus> members) {
-        Set<String> present = new HashSet<>();
-        for (MemberStatus member : members) {
-            boolean operator = member.claims() != null && !ReportedProblems.isTenant(member);
-            if (operator && operatorHosts.add(member.host()) && operatorHosts.size() > MAX_HOSTS) {
-                operatorHosts.remove(operatorHosts.iterator().next());
-            }
-            if (member.condition() != MemberStatus.Condition.AWAY
-                    && (operator || !operatorHosts.contains(member.host()))) {
-                present.add(member.host());
-            }
-        }
-        return present;
+    /** Returns the names of the machines in the cluster. */
+    private static Set<String> present(List<MemberStatus> members) {
+        return members.stream()
+                .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
+                .map(MemberStatus::host)
+                .collect(Collectors.toSet());
     }
 
     /**
@@ -391,31 +358,14 @@ public final class ProblemMonitor {
         };
     }
 
-    /** Collects problems about applications and other machines, keeping at most {@link #MAX_PROBLEMS} of them. */
-    private static final class Quota {
-        private final List<Problem> ofOperator = new ArrayList<>();
-        private final List<Problem> ofTenants = new ArrayList<>();
-        private final Map<String, Integer> counts = new HashMap<>();
-        private int seen;
-
-        void add(String tenant, Problem problem) {
-            seen++;
-            if (tenant.isEmpty()) {
-                ofOperator.add(problem);
-            } else if (counts.merge(tenant, 1, Integer::sum) <= MAX_OF_TENANT) {
-                ofTenants.add(problem);
-            }
+    private static List<Problem> truncated(List<Problem> found) {
+        List<Problem> kept = found.stream()
+                .sorted(Comparator.comparing(Problem::severity))
+                .limit(MAX_PROBLEMS)
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (found.size() > kept.size()) {
+            kept.add(RoutingProblem.TOO_MANY_PROBLEMS.about("of problems", found.size() - kept.size()));
         }
-
-        List<Problem> problems() {
-            List<Problem> kept = Stream.of(ofOperator, ofTenants)
-                    .flatMap(some -> some.stream().sorted(Comparator.comparing(Problem::severity)))
-                    .limit(MAX_PROBLEMS)
-                    .collect(Collectors.toCollection(ArrayList::new));
-            if (seen > kept.size()) {
-                kept.add(RoutingProblem.TOO_MANY_PROBLEMS.about("of problems", seen - kept.size()));
-            }
-            return kept;
-        }
+        return kept;
     }
 }

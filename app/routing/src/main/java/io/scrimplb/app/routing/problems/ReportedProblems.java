@@ -9,13 +9,11 @@ import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -35,17 +33,6 @@ import org.jspecify.annotations.Nullable;
  * to the machine that sent it, so that one member cannot make another appear faulty. Thread-safe.
  */
 public final class ReportedProblems implements MembershipEvents {
-    /** Maximum total size of one tenant's reports in characters. A report that exceeds the limit is dropped. */
-    static final int MAX_TENANT_CHARS = 40_000;
-
-    /** Maximum total size of all tenants' reports in characters. */
-    static final int MAX_CHARS = 400_000;
-
-    /**
-     * The placeholder tenant name for a member that has not announced itself yet. Such a member is subject to the size
-     * limits for tenants.
-     */
-    private static final String UNKNOWN = "?";
 
     /**
      * Background information about a member, used in problem reports.
@@ -54,7 +41,7 @@ public final class ReportedProblems implements MembershipEvents {
      *     unreachable
      * @param usesDefaultPort whether any of the member's applications omits {@code listen-port}
      */
-    private record Known(String tenant, Optional<Problem> nat, boolean usesDefaultPort) {}
+    private record Known(Optional<Problem> nat, boolean usesDefaultPort) {}
 
     // Both maps are keyed by member ID.
     private final Map<String, Known> members = new ConcurrentHashMap<>();
@@ -135,7 +122,6 @@ public final class ReportedProblems implements MembershipEvents {
         members.put(
                 member.id(),
                 new Known(
-                        facts.claims().tenant(),
                         nat(member, announcement, facts),
                         announcement.applications().stream().anyMatch(one -> one.listenPort() == null)));
     }
@@ -156,31 +142,11 @@ public final class ReportedProblems implements MembershipEvents {
 
     @Override
     public void problemsChanged(Member member, MemberProblems problems) {
-        if (problems.equals(MemberProblems.NONE)
-                || (member.role() == Role.BACKEND && !hasRoom(member.id(), problems))) {
+        if (problems.equals(MemberProblems.NONE)) {
             reports.remove(member.id());
         } else {
             reports.put(member.id(), problems);
         }
-    }
-
-    private boolean hasRoom(String id, MemberProblems next) {
-        String tenant = tenant(id);
-        int own = next.chars();
-        int all = own;
-        for (Map.Entry<String, MemberProblems> other : reports.entrySet()) {
-            String theirs = tenant(other.getKey());
-            if (!theirs.isEmpty() && !other.getKey().equals(id)) {
-                all += other.getValue().chars();
-                own += theirs.equals(tenant) ? other.getValue().chars() : 0;
-            }
-        }
-        return tenant.isEmpty() || (own <= MAX_TENANT_CHARS && all <= MAX_CHARS);
-    }
-
-    private String tenant(String id) {
-        Known known = members.get(id);
-        return known == null ? UNKNOWN : known.tenant();
     }
 
     /**
@@ -199,31 +165,15 @@ public final class ReportedProblems implements MembershipEvents {
         return Optional.ofNullable(members.get(member.id())).flatMap(Known::nat);
     }
 
-    /**
-     * Returns a member's name for problem reports, normally the host name. A tenant could fake a host name, so tenants'
-     * members are shown by their unique process name.
-     */
-    static String name(MemberStatus member) {
-        Claims claims = member.claims();
-        return claims != null && claims.isOperator() ? member.host() : member.handle();
-    }
-
     static String displayName(MemberStatus member) {
-        return ClusterIdentity.displayName(name(member));
+        return ClusterIdentity.displayName(member.host());
     }
 
     /**
-     * Converts a member's report about one of its endpoints to a problem. Text from a tenant is quoted, so that it
-     * cannot be mistaken for the load balancer's own advice.
+     * Converts a member's report about one of its endpoints to a problem.
      */
     Problem ofEndpoint(MemberStatus member, MemberProblems.Entry entry, String application, String label) {
         Problem problem = toProblem(member, entry).withArgument(EndpointProblems.ENDPOINT, label);
-        if (isTenant(member)) {
-            String report = withoutMarkup(problem.details());
-            return RoutingProblem.ENDPOINT_REPORTED_BY_TENANT
-                    .about(application, label, report)
-                    .withReporter(member.handle());
-        }
         // Only the load balancer may decide an application's state, such as "down". If the backend's report implies a
         // state, wrap the report in a generic problem.
         return problem.state().isEmpty()
@@ -236,28 +186,10 @@ public final class ReportedProblems implements MembershipEvents {
                         .withReporter(member.handle());
     }
 
-    static boolean isTenant(@Nullable MemberStatus member) {
-        Claims claims = member == null ? null : member.claims();
-        return claims != null && !claims.isOperator();
-    }
-
-    /**
-     * Removes chat markup from a tenant's text. Alerts may be posted to a chat, where the text could otherwise contain
-     * a disguised link or a mention such as "&#64;everyone".
-     */
-    private static String withoutMarkup(String text) {
-        return text.replaceAll("[<\\[]", "(")
-                .replaceAll("[>\\]]", ")")
-                .replaceAll("[\"`]", "'")
-                .replace("@", "(at)");
-    }
-
     /** Attributes a {@linkplain #toProblem reported problem} to the machine of the reporting member. */
     static Problem ofMachine(MemberStatus member, Problem reported) {
         Problem problem;
-        if (isTenant(member)) {
-            problem = RoutingProblem.TENANT_REPORTS_PROBLEM.of(withoutMarkup(reported.sentence()));
-        } else if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
+        if (reported.state().isEmpty() && reported.code().definition().isAboutMachine()) {
             problem = reported;
         } else {
             // This report goes beyond the sender's own machine, as in "blog is down". Show it as the sender's claim
@@ -267,7 +199,7 @@ public final class ReportedProblems implements MembershipEvents {
                     .withSeverity(reported.severity())
                     .withCause(reported);
         }
-        return problem.withSubject(new Subject("backend", name(member)))
+        return problem.withSubject(new Subject("backend", member.host()))
                 .withMachine(displayName(member))
                 .withOwnAlert()
                 .withReporter(member.handle());

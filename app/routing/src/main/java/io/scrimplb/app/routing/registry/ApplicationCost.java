@@ -1,8 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Branch;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.wire.SettingsSize;
 import io.scrimplb.proxy.filter.FilterChain;
 import java.util.Collection;
@@ -65,7 +63,6 @@ record ApplicationCost(int loops) {
                 + settings(terms.written())
                 + rewrittenPaths(terms)
                 + (long) terms.definedIn().length() * Character.BYTES
-                + tenant(terms.branch())
                 + (long) terms.connection().tls().authorities().size() * AUTHORITY;
     }
 
@@ -89,13 +86,7 @@ record ApplicationCost(int loops) {
                 + endpoint()
                 + settings(application.options().settings())
                 + (long) application.options().definedIn().length() * Character.BYTES
-                + tenant(application.branch())
                 + routes(application.domains(), application.paths());
-    }
-
-    private static long tenant(@Nullable Branch branch) {
-        Claims tenant = branch == null ? null : branch.tenant();
-        return tenant == null ? 0 : (long) tenant.toString().length() * ROUTE_PER_CHAR;
     }
 
     /** Returns the heap cost in bytes of combining each rewrite with each protected path. */

@@ -12,8 +12,6 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
-import io.scrimplb.proxy.spec.ClientListSpec;
-import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -24,16 +22,12 @@ import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
-import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -232,8 +226,7 @@ final class ApplicationPlanner {
                 endpoints,
                 endpoints.isEmpty() ? forgotten.map(now::toDate).orElse(null) : null,
                 0,
-                application.rollout().status(),
-                application.tenant());
+                application.rollout().status());
     }
 
     /** @param hosts the hosts whose HTTP requests are routed to the application */
@@ -323,14 +316,14 @@ final class ApplicationPlanner {
                     .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
         }
         terms.hsts().ifPresent(filters::add);
-        filters.replaceAll(filter -> chargedToAuthor(application, filter).map(each -> boundTo(application, each)));
+        filters.replaceAll(filter -> filter.map(each -> boundTo(application, each)));
         return new UpstreamSpec(
                 application.name(),
                 settings.balance(),
                 endpoints,
                 terms.toSpec(protocol, domain, filters),
                 health.with(decisive.map(offer -> site(offer.routes())).orElse(SiteSpec.UNKNOWN))
-                        .with(decisive.map(offer -> allowedTimeouts(application.name(), offer, findings))
+                        .with(decisive.map(offer -> timeoutsOf(offer.terms().settings()))
                                 .orElse(health.timeouts())),
                 queue,
                 filters,
@@ -354,23 +347,10 @@ final class ApplicationPlanner {
      * rewrites need to know the application's paths.
      */
     private static FilterSpec boundTo(RegisteredApplication application, FilterSpec filter) {
-        if (filter instanceof CompressSpec compress) {
-            return compress.of(application.tenant());
-        }
         if (filter instanceof RewriteSpec rewrite) {
             return rewrite.orWith(application.paths());
         }
-        return filter instanceof RateLimitSpec limit ? limit.of(application.tenant()) : filter;
-    }
-
-    /** Marks a filter in which a tenant has named hosts, so that their lookups count toward that tenant's limits. */
-    private FilterSpec chargedToAuthor(RegisteredApplication application, FilterSpec filter) {
-        if (application.tenant().isEmpty()
-                || ClientListSpec.externalLists(filter).isEmpty()
-                || AuthBinding.operatorsFilters(policy, application.name()).contains(filter)) {
-            return filter;
-        }
-        return filter.map(list -> ((ClientListSpec) list).withTenant(application.tenant()));
+        return filter;
     }
 
     private SiteSpec site(RouteSet routes) {
@@ -477,41 +457,7 @@ final class ApplicationPlanner {
         return index;
     }
 
-    /**
-     * Returns an application's timeouts. Timeouts set by a tenant are capped, because every waiting request uses
-     * memory.
-     *
-     * @param decisive the backend's definition of the application, which contains the requested timeouts
-     * @param findings receives a problem if a timeout is shortened
-     */
-    private EndpointTimeouts allowedTimeouts(String application, Offer decisive, List<Finding> findings) {
-        EndpointTimeouts wanted = timeoutsOf(decisive.terms().settings());
-        if (decisive.rights().unlimited() || wanted.equals(EndpointTimeouts.NONE)) {
-            return wanted;
-        }
-        TimeoutSpec usual = policy.forwarding().timeouts();
-        Duration maximum = policy.forwarding().tenantMaximum();
-        EndpointTimeouts limited = new EndpointTimeouts(
-                limit(wanted.connect(), usual.connect(), maximum),
-                limit(wanted.firstByte(), usual.firstByte(), maximum),
-                limit(wanted.tunnelIdle(), usual.tunnelIdle(), maximum));
-        // The cap applies only to timeouts that the tenant chose, not to timeouts that the operator set for this
-        // application.
-        if (limited.equals(wanted) || wanted.equals(timeoutsOf(policy.claims().operatorSettings(application)))) {
-            return wanted;
-        }
-        findings.add(new Finding(
-                RegistryProblem.TIMEOUTS_SHORTENED.about(application, decisive.source(), maximum.toSeconds()),
-                decisive.source()));
-        return limited;
-    }
-
     private static EndpointTimeouts timeoutsOf(Optional<ApplicationSettings> settings) {
         return settings.map(all -> all.health().timeouts()).orElse(EndpointTimeouts.NONE);
-    }
-
-    private static Optional<Duration> limit(Optional<Duration> wanted, Duration usual, Duration maximum) {
-        Duration longest = Collections.max(List.of(usual, maximum));
-        return wanted.map(timeout -> timeout.compareTo(longest) > 0 ? longest : timeout);
     }
 }

@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  * @param forgottenAt when the application will lose its routes; null as long as it has endpoints
  * @param waiting the number of queued requests, as reported by the proxy
  * @param rollout the rollout state of the application's versions
- * @param tenant the tenant whose quotas apply; see {@link io.scrimplb.membership.Claims#tenant}
  */
 public record ApplicationStatus(
         String name,
@@ -33,20 +32,19 @@ public record ApplicationStatus(
         List<EndpointStatus> endpoints,
         @Nullable Instant forgottenAt,
         int waiting,
-        RolloutStatus rollout,
-        String tenant) {
+        RolloutStatus rollout) {
     public ApplicationStatus {
         endpoints = List.copyOf(endpoints);
     }
 
-    /** Creates a status with no queued requests, no rollout and no tenant. */
+    /** Creates a status with no queued requests and no rollout. */
     public ApplicationStatus(
             String name,
             @Nullable String protocol,
             List<Route> routes,
             List<EndpointStatus> endpoints,
             @Nullable Instant forgottenAt) {
-        this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE, "");
+        this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE);
     }
 
     /**
@@ -63,12 +61,12 @@ public record ApplicationStatus(
                 })
                 .toList();
         return new ApplicationStatus(
-                name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged), tenant);
+                name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged));
     }
 
     /** Returns a copy with the given endpoints. */
     public ApplicationStatus with(List<EndpointStatus> others) {
-        return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout, tenant);
+        return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout);
     }
 
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {

@@ -1,22 +1,16 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMisfit;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.FilterSpec;
-import io.scrimplb.proxy.spec.HashKey;
-import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -24,39 +18,26 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Resolves the tenant and login service of each {@code auth} filter. Also decides which cookies and passwords to strip
- * from each application's requests, so that tenants cannot read other people's credentials. Create a new instance for
- * each proxy configuration.
+ * Resolves the login service of each {@code auth} filter, and decides which credentials to remove from each
+ * application's requests. A backend that is limited to domains or ports gets no session or password of a login service,
+ * because these also open other domains and the console. Create a new instance for each proxy configuration.
  */
 final class AuthBinding {
 
-    private final RegistryPolicy policy;
     private final List<LoginConfig> logins;
     private final AssignedRoutes routes;
     private final Map<String, RegisteredApplication> applications;
 
     private final ProblemFinder problems;
 
-    /**
-     * The user names in a password filter.
-     *
-     * @param owner the tenant that configured the filter, or empty for the operator
-     */
-    private record Passwords(String owner, Set<String> users) {}
-
-    /** The password filters that apply to each host. */
-    private final Map<String, Set<Passwords>> passwords = new HashMap<>();
-
     AuthBinding(
             RegistryPolicy policy,
             AssignedRoutes routes,
             Map<String, RegisteredApplication> applications,
             ProblemFinder problems) {
-        this.policy = policy;
         this.routes = routes;
         this.logins = policy.forwarding().logins();
         this.applications = applications;
@@ -65,11 +46,11 @@ final class AuthBinding {
     }
 
     void bind(List<UpstreamSpec> upstreams) {
-        upstreams.replaceAll(this::scoped);
+        upstreams.replaceAll(this::withServices);
         upstreams.replaceAll(this::guarded);
     }
 
-    private UpstreamSpec scoped(UpstreamSpec upstream) {
+    private UpstreamSpec withServices(UpstreamSpec upstream) {
         if (!AuthSpec.isAmong(upstream.filters())) {
             return upstream;
         }
@@ -78,12 +59,12 @@ final class AuthBinding {
             if (!(filter.unconditional() instanceof AuthSpec auth)) {
                 filters.add(filter);
             } else if (!locksOutItsLogin(upstream.name(), filter, auth)) {
-                AuthSpec.Scope scope = scope(upstream.name(), filter, auth);
-                FilterSpec bound = filter.map(same -> auth.in(scope));
+                Optional<LoginConfig> service =
+                        auth.login().isEmpty() ? Optional.empty() : usableLogin(upstream.name(), filter, auth);
+                FilterSpec bound = filter.map(same -> auth.withService(service));
                 // If the filter names an unknown login service, apply it to the whole domain. We do not know which user
                 // name header to strip, so clients could forge that header on any public path.
-                filters.add(
-                        !auth.login().isEmpty() && scope.login().isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
+                filters.add(!auth.login().isEmpty() && service.isEmpty() ? AuthSpec.forWholeDomains(bound) : bound);
             }
         }
         return upstream.withOnly(filters);
@@ -97,39 +78,6 @@ final class AuthBinding {
         return !(filter instanceof ConditionalSpec conditional
                         && conditional.when().readsPath())
                 && login(auth).filter(login -> login.isServedBy(name)).isPresent();
-    }
-
-    private AuthSpec.Scope scope(String name, FilterSpec filter, AuthSpec auth) {
-        String tenant = application(name).tenant();
-        boolean byOperator = tenant.isEmpty() || operatorsFilters(policy, name).contains(filter);
-        if (auth.login().isEmpty()) {
-            var asked = new Passwords(byOperator ? "" : tenant, auth.users().keySet());
-            AuthSpec.hostsOf(filter, hosts(name))
-                    .forEach(host -> passwords
-                            .computeIfAbsent(host, first -> new HashSet<>())
-                            .add(asked));
-            return new AuthSpec.Scope(tenant, byOperator, Optional.empty());
-        }
-        return new AuthSpec.Scope(tenant, byOperator, usableLogin(name, filter, auth));
-    }
-
-    static List<FilterSpec> operatorsFilters(RegistryPolicy policy, String name) {
-        return policy.claims()
-                .operatorSettings(name)
-                .map(ApplicationSettings::filters)
-                .orElse(List.of());
-    }
-
-    /**
-     * Returns whether the operator controls who can log in to a tenant's application. The operator may have supplied
-     * either the login service or the auth filter.
-     */
-    static boolean usesOperatorsLogin(RegistryPolicy policy, String name, List<FilterSpec> filters, Set<String> hosts) {
-        List<FilterSpec> withLogin = filters.stream()
-                .filter(filter -> filter.unconditional() instanceof AuthSpec auth
-                        && !auth.login().isEmpty())
-                .toList();
-        return AuthSpec.protects(withLogin, hosts) || AuthSpec.protects(operatorsFilters(policy, name), hosts);
     }
 
     private Optional<LoginConfig> usableLogin(String name, FilterSpec filter, AuthSpec auth) {
@@ -172,10 +120,10 @@ final class AuthBinding {
             return upstream;
         }
         String name = upstream.name();
-        Set<String> tenants = tenants(name);
+        boolean limited = isLimited(name);
         List<AuthSpec> rules = rules(upstream.filters()).toList();
         List<LoginConfig> used = rules.stream()
-                .flatMap(auth -> auth.scope().login().stream())
+                .flatMap(auth -> auth.service().stream())
                 .distinct()
                 .toList();
         Set<String> headers = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
@@ -186,83 +134,28 @@ final class AuthBinding {
             }
             if (login.kind() instanceof LoginConfig.Oidc) {
                 cookies.addAll(LoginConfig.OWN_COOKIES);
-            } else if (!tenants.isEmpty() && !login.isServedBy(name)) {
+            } else if (limited && !login.isServedBy(name)) {
                 cookies.addAll(login.cookies());
             }
         }
-        // A tenant's application must not see other people's passwords, so we strip the credentials of known users.
-        // Forward auth gives us no list of users, so there we strip everyone's password.
-        boolean forwardsPasswords =
-                !tenants.isEmpty() && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
-        Set<String> users = forwardsPasswords ? Set.of(AuthGuardSpec.ANY_USER) : foreignUsers(name, tenants);
-        if (rules.isEmpty() && headers.isEmpty() && cookies.isEmpty() && users.isEmpty()) {
+        boolean hidesPassword = limited && used.stream().anyMatch(login -> login.kind() instanceof LoginConfig.Forward);
+        if (rules.isEmpty() && headers.isEmpty() && cookies.isEmpty()) {
             return upstream;
         }
         List<FilterSpec> filters = new ArrayList<>(upstream.filters());
-        filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), users, used, !tenants.isEmpty()));
-        if (!tenants.isEmpty() && filters.stream().anyMatch(filter -> probes(filter, cookies, users))) {
+        filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), hidesPassword, used));
+        if (limited && filters.stream().anyMatch(filter -> probes(filter, cookies, hidesPassword))) {
             problems.addForSettings(RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
-            filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), AuthSpec.Scope.UNKNOWN));
+            filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), Optional.empty()));
         }
-        if (users.isEmpty()) {
-            return upstream.withOnly(filters);
-        }
-        return upstream.with(blindToPasswords(upstream.policy()))
-                .withOnly(filters.stream()
-                        .map(filter -> filter.map(AuthBinding::blindToPasswords))
-                        .toList());
+        return upstream.withOnly(filters);
     }
 
     /**
-     * Prevents a rate limit from using the Authorization header as its key.
-     *
-     * <p>Such a limit would let a tenant test password guesses. A correct guess would share the real user's counter,
-     * and get a 429 whenever that user is over the limit.
+     * Returns whether a filter's condition tests a cookie or password that the backend must not see. Conditions run
+     * before these secrets are stripped, so a backend could use prefix matches to guess one character at a time.
      */
-    private static FilterSpec blindToPasswords(FilterSpec filter) {
-        return filter instanceof RateLimitSpec limit && limit.header().equalsIgnoreCase("Authorization")
-                ? new RateLimitSpec(limit.requests(), limit.per(), limit.burst(), "", limit.tenant())
-                : filter;
-    }
-
-    /**
-     * Replaces load balancing by Authorization header with load balancing by client address. Otherwise, a tenant could
-     * test guesses of a user's password: a correct guess reaches the same endpoint as the user's requests.
-     */
-    private static BalancePolicy blindToPasswords(BalancePolicy policy) {
-        if (policy instanceof BalancePolicy.Sticky sticky) {
-            return new BalancePolicy.Sticky(blindToPasswords(sticky.first()), sticky.cookie());
-        }
-        return policy instanceof BalancePolicy.Hash hash && hash.key().name().equalsIgnoreCase("Authorization")
-                ? new BalancePolicy.Hash(HashKey.CLIENT)
-                : policy;
-    }
-
-    /**
-     * Returns the users whose passwords the given application must not receive. A browser sends a password to every
-     * path on a host. Unless the proxy strips it, a tenant serving {@code /blog} would see someone else's password for
-     * {@code /admin}.
-     */
-    private Set<String> foreignUsers(String name, Set<String> tenants) {
-        if (tenants.isEmpty() || passwords.isEmpty()) {
-            return Set.of();
-        }
-        return hosts(name).stream()
-                .flatMap(host -> host.startsWith("*")
-                        ? passwords.keySet().stream().filter(other -> overlap(host, other))
-                        : RouteAssignment.covering(host).stream())
-                .flatMap(host -> passwords.getOrDefault(host, Set.of()).stream())
-                .distinct()
-                .filter(each -> !tenants.equals(Set.of(each.owner())))
-                .flatMap(each -> each.users().stream())
-                .collect(Collectors.toSet());
-    }
-
-    /**
-     * Returns whether a filter's condition tests a cookie or password that the tenant must not see. Conditions run
-     * before these secrets are stripped, so a tenant could use prefix matches to guess one character at a time.
-     */
-    private static boolean probes(FilterSpec filter, Set<String> cookies, Set<String> users) {
+    private static boolean probes(FilterSpec filter, Set<String> cookies, boolean hidesPassword) {
         return filter instanceof ConditionalSpec conditional
                 && Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
                         .flatMap(condition -> condition.headers().entrySet().stream())
@@ -272,22 +165,13 @@ final class AuthBinding {
                                         ? cookies.stream()
                                                 .anyMatch(cookie -> value.contains(cookie.toLowerCase(Locale.ROOT)))
                                         : header.getKey().equalsIgnoreCase("Authorization")
-                                                && !users.isEmpty()
+                                                && hidesPassword
                                                 && value.matches("basic +[^ *].*")));
     }
 
-    /**
-     * Returns the tenants that can see an application's requests. These are the application's owner and any tenant that
-     * runs one of its endpoints. The operator is not included.
-     */
-    private Set<String> tenants(String name) {
-        RegisteredApplication application = application(name);
-        return Stream.concat(
-                        Stream.of(application.tenant()),
-                        application.offersInUse().stream()
-                                .map(offer -> offer.rights().tenant()))
-                .filter(tenant -> !tenant.isEmpty())
-                .collect(Collectors.toSet());
+    private boolean isLimited(String name) {
+        return application(name).offersInUse().stream()
+                .anyMatch(offer -> !offer.rights().allowsAllRoutes());
     }
 
     private static Stream<AuthSpec> rules(List<FilterSpec> filters) {

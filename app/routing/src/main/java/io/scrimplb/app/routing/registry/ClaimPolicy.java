@@ -18,7 +18,6 @@ import java.util.Optional;
  * @param defaultListenPort the default port, which is always open. Tests pass 0 for an ephemeral port
  * @param defaults the default application settings
  * @param tls determines which listeners use TLS
- * @param names determines which tenants may use unqualified application names
  * @param consoleDomain the host reserved for the web console
  */
 public record ClaimPolicy(
@@ -27,30 +26,20 @@ public record ClaimPolicy(
         int defaultListenPort,
         ApplicationDefaults defaults,
         ListenerTlsPolicy tls,
-        ApplicationNames names,
         Optional<String> consoleDomain) {
     public ClaimPolicy {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);
     }
 
-    /**
-     * Creates a policy under which every tenant's application gets a qualified name, such as {@code blog@example.com}.
-     */
+    /** Creates a policy without a domain for the console. */
     public ClaimPolicy(
             List<PortRange> allowedListenPorts,
             List<String> allowedDomains,
             int defaultListenPort,
             ApplicationDefaults defaults,
             ListenerTlsPolicy tls) {
-        this(
-                allowedListenPorts,
-                allowedDomains,
-                defaultListenPort,
-                defaults,
-                tls,
-                ApplicationNames.NONE,
-                Optional.empty());
+        this(allowedListenPorts, allowedDomains, defaultListenPort, defaults, tls, Optional.empty());
     }
 
     /** Returns the settings that the operator has configured for an application, or empty if they cannot be read. */
@@ -59,7 +48,7 @@ public record ClaimPolicy(
     }
 
     ClaimPolicy with(ApplicationDefaults other) {
-        return new ClaimPolicy(allowedListenPorts, allowedDomains, defaultListenPort, other, tls, names, consoleDomain);
+        return new ClaimPolicy(allowedListenPorts, allowedDomains, defaultListenPort, other, tls, consoleDomain);
     }
 
     /** Returns whether the console is served at its domain, which requires HTTPS. */

@@ -142,7 +142,7 @@ public record ClosedPath(
         int routes = 0;
         int chars = name.length()
                 + rivals.chars()
-                + rights.tenant().length()
+                + TokenDomains.key(rights).length()
                 + rights.ports().toString().length();
         for (Place place : places) {
             int domains =

@@ -4,7 +4,6 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -546,8 +545,8 @@ final class ClosedPaths {
         Stream<ClosedPath> named = rights.unlimited()
                 ? entries.getOrDefault(name, List.of()).stream()
                 : all().stream()
-                        .filter(entry -> entry.rights().equals(rights)
-                                && UpstreamSpec.localName(entry.name()).equals(name));
+                        .filter(entry ->
+                                entry.rights().equals(rights) && entry.name().equals(name));
         List<ClosedPath> removals = new ArrayList<>();
         named.forEach(entry -> {
             Key key = new Key(entry);

@@ -191,7 +191,7 @@ record EndpointAddressRules(
         // An operator's backend on this host may announce any private address, such as a container's. This is safe
         // because the backend can already reach the same networks.
         boolean sameNetworks = onThisHost
-                && facts.claims().isOperator()
+                && facts.claims().allowsAllRoutes()
                 && application.host() != null
                 && PrivateAddresses.isPrivate(host);
         boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param askedPort the listen port that the application requested, or null for the default
  * @param routes maps each host to its path prefixes; empty for TCP and UDP
  * @param onOtherPorts whether the members that announce the application disagree about its listen port
- * @param tenant the owning tenant's permissions, or null if no tenant is involved
+ * @param limited whether a source that is limited to domains or ports serves the application
  * @param versions the active versions, followed by the standby versions. Rolled-back versions are omitted
  */
 public record ExportedUpstream(
@@ -27,7 +26,7 @@ public record ExportedUpstream(
         @Nullable Integer askedPort,
         Map<String, Set<String>> routes,
         boolean onOtherPorts,
-        @Nullable Claims tenant,
+        boolean limited,
         List<Version> versions) {
 
     public String name() {

@@ -5,7 +5,6 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
@@ -30,9 +29,6 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
 
     /**
      * Returns the upstreams to announce to parent load balancers. Upstreams without endpoints or routes are skipped.
-     *
-     * <p>The list may be truncated later, so it is ordered to treat tenants fairly. The operator's upstreams come
-     * first, then the first upstream of each tenant, then the second of each, and so on.
      */
     static List<ExportedUpstream> of(
             ProxySpec spec,
@@ -41,18 +37,9 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
             ApplicationDefaults defaults,
             OperatorDecisions decisions) {
         ExportedUpstreams finder = new ExportedUpstreams(routes, defaults, decisions);
-        List<ExportedUpstream> all = spec.upstreams().stream()
+        return spec.upstreams().stream()
                 .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name()))
                         .flatMap(known -> finder.served(upstream, known).stream()))
-                .toList();
-        Map<String, Integer> counts = new HashMap<>();
-        Map<String, Integer> turns = new HashMap<>();
-        for (ExportedUpstream one : all) {
-            Claims tenant = one.tenant();
-            turns.put(one.name(), tenant == null ? 0 : counts.merge(tenant.tenant(), 1, Integer::sum));
-        }
-        return all.stream()
-                .sorted(Comparator.comparing(one -> turns.getOrDefault(one.name(), 0)))
                 .toList();
     }
 
@@ -93,11 +80,7 @@ record ExportedUpstreams(AssignedRoutes routes, ApplicationDefaults defaults, Op
                             serving.stream()
                                     .filter(routed)
                                     .anyMatch(offer -> offer.routes().port() != port),
-                            serving.stream()
-                                    .map(Offer::rights)
-                                    .filter(rights -> !rights.unlimited())
-                                    .min(Comparator.comparing(Claims::toString))
-                                    .orElse(null),
+                            serving.stream().anyMatch(offer -> !offer.rights().unlimited()),
                             versions(application, serving, trusted));
                 });
     }

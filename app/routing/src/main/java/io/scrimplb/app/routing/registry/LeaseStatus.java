@@ -13,14 +13,13 @@ import java.util.Set;
  * The status of a lease, which is an endpoint registered through the admin API instead of by a backend process.
  *
  * @param id the ID of the {@link LeasedEndpoint}, which also serves as the endpoint's member name
- * @param tenant the tenant whose token created the lease; empty for the operator
  * @param application the name under which the application is registered; empty if it was rejected
  * @param hosts the hosts that the lease may serve, in lower case
  * @param allRoutes all routes of the application, including those requested by other endpoints; must not be modified
  * @param problems one line for each reason why the lease is not served as requested
  */
 public record LeaseStatus(
-        String id, String tenant, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
+        String id, String application, Set<String> hosts, List<Route> allRoutes, List<String> problems) {
     static LeaseStatus of(
             LeasedEndpoint known,
             ApplicationTable applications,
@@ -46,7 +45,7 @@ public record LeaseStatus(
                 hosts = offer.routes().hosts();
             }
         }
-        return new LeaseStatus(known.id(), known.facts().claims().tenant(), name, hosts, routes.of(name), all);
+        return new LeaseStatus(known.id(), name, hosts, routes.of(name), all);
     }
 
     public LeaseStatus {

@@ -22,27 +22,26 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
     /** Distinguishes lease IDs from member handles, which never contain this character. */
     private static final char MARK = '@';
     /**
-     * The separator before the hash in a tenant's lease ID, as in {@code blog@10.0.0.7:8081~HASH}. This character
+     * The separator before the hash in a limited token's lease ID, as in {@code blog@10.0.0.7:8081~HASH}. This character
      * cannot occur in a name or an address.
      */
     private static final char TOKEN = '~';
     /**
-     * The length of the tenant hash in a lease ID. With 24 hex digits (96 bits), a tenant cannot forge another tenant's
-     * ID.
+     * The length of the hash in a lease ID. With 24 hex digits (96 bits), the hash cannot be forged.
      */
-    private static final int OWNER_DIGITS = 24;
+    private static final int HASH_DIGITS = 24;
 
     /**
-     * Returns the ID of a leased endpoint, such as {@code blog@10.0.0.7:8081}. For a tenant, a hash of its rights is
-     * appended, so that it cannot replace another tenant's lease by announcing the same name and address.
+     * Returns the ID of a leased endpoint, such as {@code blog@10.0.0.7:8081}. For a limited token, a hash of its rights is
+     * appended, so that it cannot replace another token's lease by announcing the same name and address.
      */
     public static String id(String application, InetAddress address, int port, Claims claims) {
         String endpoint = application + MARK + AddressText.of(new InetSocketAddress(address, port));
         if (claims.unlimited()) {
             return endpoint;
         }
-        byte[] digest = JdkCrypto.sha256(owner(claims).getBytes(StandardCharsets.UTF_8));
-        return endpoint + TOKEN + JdkCrypto.hex(digest).substring(0, OWNER_DIGITS);
+        byte[] digest = JdkCrypto.sha256(limits(claims).getBytes(StandardCharsets.UTF_8));
+        return endpoint + TOKEN + JdkCrypto.hex(digest).substring(0, HASH_DIGITS);
     }
 
     /**
@@ -51,10 +50,10 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
      */
     public boolean belongsTo(Claims caller) {
         return caller.unlimited()
-                || (!facts.claims().unlimited() && owner(caller).equals(owner(facts.claims())));
+                || (!facts.claims().unlimited() && limits(caller).equals(limits(facts.claims())));
     }
 
-    static String owner(Claims claims) {
+    static String limits(Claims claims) {
         return String.join(" ", new TreeSet<>(claims.domains())) + claims.ports();
     }
 }

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,10 +37,15 @@ final class LoginPlaces {
      * any other claim.
      */
     Optional<Obstacle> refusal(String host, RouteClaim claim) {
-        String name = claim.claimant().application();
-        return byHost.containsKey(host) && ApplicationNames.isQualified(name)
-                ? Optional.of(RegistryProblem.HOST_OF_LOGIN.obstacle(
-                        byHost.get(host), ApplicationNames.ownerOf(name), UpstreamSpec.localName(name)))
+        if (claim.claimant().rank().limited()
+                && !byHost.containsKey(host)
+                && logins.stream()
+                        .anyMatch(login -> login.isServedBy(claim.claimant().application()))) {
+            return Optional.of(
+                    RegistryProblem.ROUTE_OF_LOGIN.obstacle(claim.claimant().application()));
+        }
+        return byHost.containsKey(host) && claim.claimant().rank().limited()
+                ? Optional.of(RegistryProblem.HOST_OF_LOGIN.obstacle(byHost.get(host)))
                 : Optional.empty();
     }
 
@@ -54,7 +58,7 @@ final class LoginPlaces {
      */
     boolean intrudes(RouteClaim claim, RouteClaim other) {
         return !logins.isEmpty()
-                && ApplicationNames.isQualified(claim.claimant().application())
+                && claim.claimant().rank().limited()
                 && logins.stream()
                         .anyMatch(login -> login.isServedBy(other.claimant().application()))
                 && other.paths().stream()

@@ -109,7 +109,7 @@ record MemberSource(
     /** Returns whether the member is one of the operator's machines. */
     boolean isTrusted() {
         Claims claims = claims();
-        return claims != null && claims.isOperator();
+        return claims != null && claims.allowsAllRoutes();
     }
 
     boolean isBackend() {

@@ -6,6 +6,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.PortRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -253,8 +254,13 @@ final class OfferIntake {
      */
     private static Claims ownerRights(Application application, Claims ofSource) {
         Branch branch = application.branch();
-        Claims tenant = branch == null ? null : branch.tenant();
-        return tenant != null && ofSource.unlimited() ? comparable(tenant) : ofSource;
+        return branch != null && branch.limited() && ofSource.unlimited()
+                ? new Claims(
+                        application.domains(),
+                        application.listenPort() == null
+                                ? List.of(PortRange.ALL)
+                                : List.of(new PortRange(application.listenPort(), application.listenPort())))
+                : ofSource;
     }
 
     /** Returns the registry name of a member's application. */
@@ -287,7 +293,7 @@ final class OfferIntake {
      * they may use the same domains and ports.
      */
     static Claims comparable(Claims claims) {
-        return claims.isOperator()
+        return claims.allowsAllRoutes()
                 ? Claims.UNLIMITED
                 : new Claims(claims.domains().stream().sorted().distinct().toList(), claims.ports());
     }

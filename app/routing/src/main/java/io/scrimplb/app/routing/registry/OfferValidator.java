@@ -14,7 +14,6 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.LocalContent;
@@ -23,7 +22,6 @@ import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.TunnelAddress;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.seed.io.JsonTrees;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -101,17 +99,11 @@ final class OfferValidator {
     }
 
     static boolean isValidName(String name) {
-        return NAME.matcher(name).matches() || ApplicationRules.isQualifiedName(name);
+        return NAME.matcher(name).matches();
     }
 
-    /** Returns the registry name of an announced application; see {@link ApplicationNames}. */
     String name(Application application, Claims rights) {
-        if (rights.unlimited()) {
-            return UpstreamSpec.localName(application.name());
-        }
-        RouteSet routes =
-                routes("", application.protocol(), new Request(application, false, rights), new ArrayList<>());
-        return policy.names().ofTenant(application, rights, routes, defaultPort(application.protocol()));
+        return application.name();
     }
 
     /**

@@ -77,8 +77,6 @@ public final class Plan {
         finder.findOpenPorts(spec);
         certificateQuota = previous == null ? new CertificateQuota() : previous.certificateQuota.next(now.uptime());
         certificateHosts = findCertificateHosts(finder);
-        finder.findUnusedSettings(policy.operator().shared());
-        finder.findSettingsOfFormerNames(policy.operator().claims().names());
         applications.closed().problems(routes, byName, now).forEach(finder::add);
         List<Problem> problems =
                 finder.find(routes.assignment(), planned, previous == null ? List.of() : previous.status.problems());

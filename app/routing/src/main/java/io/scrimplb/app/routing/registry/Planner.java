@@ -112,8 +112,7 @@ public final class Planner {
         policy = next;
         ClaimPolicy claims = next.operator().claims();
         Optional<Set<String>> affected = next.operator().judgesOtherwise(before.operator());
-        boolean renames = !next.tokens().equals(before.tokens())
-                || !claims.names().equals(before.operator().claims().names());
+        boolean renames = !next.tokens().equals(before.tokens());
         boolean affectsAll = affected.isEmpty() || renames || !next.addresses().equals(before.addresses());
         Set<String> names = affected.orElse(Set.of());
         if (!affectsAll && names.isEmpty()) {
@@ -289,7 +288,7 @@ public final class Planner {
             }
         }
         RegisteredApplication application = applications.applications().get(entry.name());
-        if (application != null && application.tenant().equals(entry.rights().tenant())) {
+        if (application != null && application.tenant().equals(TokenDomains.key(entry.rights()))) {
             applications.forgetIfOnlyRemembered(entry.name());
         }
     }

@@ -15,7 +15,6 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -24,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the problems that a person has to fix, and remembers when each one was first seen. */
@@ -159,7 +157,7 @@ final class ProblemFinder {
         } else if (source != null
                 && sources.get(source) instanceof Source.Lease lease
                 && !lease.facts().claims().unlimited()) {
-            tenant = LeasedEndpoint.owner(lease.facts().claims());
+            tenant = LeasedEndpoint.limits(lease.facts().claims());
         }
         return tenant.isEmpty() || shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT;
     }
@@ -340,55 +338,6 @@ final class ProblemFinder {
                         unreachable
                                 ? RegistryProblem.BACKEND_UNREACHABLE.about(name)
                                 : RegistryProblem.BACKEND_MISSING.about(name));
-            }
-        }
-    }
-
-    /**
-     * Reports operator settings that seem to be meant for a tenant's application but do not apply to it. For example,
-     * the operator configures {@code blog}, but only the tenant's {@code blog@example.com} exists. The settings then
-     * have no effect, and the tenant's application may be unprotected.
-     */
-    void findUnusedSettings(SharedConfig shared) {
-        if (applications.keySet().containsAll(shared.applications().keySet())) {
-            return;
-        }
-        for (String name : applications.keySet()) {
-            String plain = UpstreamSpec.localName(name);
-            if (ApplicationNames.isQualified(name)
-                    && shared.applications().containsKey(plain)
-                    && shared.application(plain).owner().isEmpty()
-                    && !hasOwnSettings(shared, name, plain)
-                    && !applications.containsKey(plain)) {
-                add(RegistryProblem.SETTINGS_NOT_FOR_TENANT.about(name, plain, ApplicationNames.ownerOf(name)));
-            }
-        }
-    }
-
-    /**
-     * Reports settings that a tenant's application seems to have lost by moving to another domain or port. They are not
-     * applied, because they may belong to a different application that is merely down.
-     */
-    void findSettingsOfFormerNames(ApplicationNames names) {
-        Map<String, List<String>> unused = new HashMap<>();
-        for (String name : new TreeSet<>(names.configured())) {
-            RegisteredApplication application = applications.get(name);
-            if (application == null || !application.hasOffers()) {
-                unused.computeIfAbsent(UpstreamSpec.localName(name), plain -> new ArrayList<>())
-                        .add(name);
-            }
-        }
-        if (unused.isEmpty()) {
-            return;
-        }
-        for (RegisteredApplication application : applications.values()) {
-            String name = application.name();
-            if (ApplicationNames.isQualified(name) && !names.configured().contains(name)) {
-                unused.getOrDefault(UpstreamSpec.localName(name), List.of()).stream()
-                        .filter(former -> application.offers().stream()
-                                .anyMatch(offer -> ApplicationNames.mayBelongTo(former, offer.rights())))
-                        .findFirst()
-                        .ifPresent(former -> add(RegistryProblem.SETTINGS_OF_FORMER_NAME.about(name, former)));
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.TemporaryRedirect;
@@ -156,8 +157,7 @@ final class RedirectPortRoutes {
             } else if (!policy.claims().allowsPort(port)) {
                 hosts.clear();
                 problems.addForSettings(RegistryProblem.PLAIN_HTTP_NOT_ALLOWED.about(name, port));
-            } else if (AuthBinding.usesOperatorsLogin(
-                    policy, name, application(name).lastFilters().orElse(List.of()), hosts)) {
+            } else if (AuthSpec.protects(application(name).lastFilters().orElse(List.of()), hosts)) {
                 hosts.clear();
                 problems.addForSettings(RegistryProblem.PLAIN_HTTP_EXPOSES_LOGIN.about(name));
             } else if (!shared.isEmpty()) {

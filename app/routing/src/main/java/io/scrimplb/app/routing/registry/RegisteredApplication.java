@@ -302,7 +302,7 @@ final class RegisteredApplication implements Cloneable {
         Stream<Claims> rights = requests.isEmpty()
                 ? offers.values().stream().map(Offer::rights)
                 : requests.stream().map(RouteClaim.Request::rights);
-        return rights.map(Claims::tenant).min(Comparator.naturalOrder()).orElse("");
+        return rights.map(TokenDomains::key).min(Comparator.naturalOrder()).orElse("");
     }
 
     /** Returns the valid path prefixes that the application claims, in sorted order. */

@@ -97,7 +97,6 @@ public record RegistryPolicy(
      * @param listenAddress the address of all listeners, such as {@code 0.0.0.0}
      * @param trustedProxies CIDR ranges whose forwarding headers are trusted
      * @param identityProxies CIDR ranges whose identity headers are trusted
-     * @param tenantMaximum the upper limit for timeouts that tenants set for their applications
      * @param nameServer the address at which the load balancer answers DNS queries over UDP and TCP
      */
     public record Forwarding(
@@ -106,7 +105,6 @@ public record RegistryPolicy(
             TimeoutSpec timeouts,
             List<String> trustedProxies,
             List<String> identityProxies,
-            Duration tenantMaximum,
             List<LoginConfig> logins,
             Optional<InetSocketAddress> nameServer) {
         public Forwarding {
@@ -127,21 +125,10 @@ public record RegistryPolicy(
                     identityProxies);
         }
 
-        /**
-         * Creates settings in which {@code timeouts} are both the defaults and the longest timeouts that a tenant's
-         * application may request.
-         */
+        /** Creates settings without logins or a name server. */
         public Forwarding(
                 InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
-            this(
-                    listenAddress,
-                    limits,
-                    timeouts,
-                    trustedProxies,
-                    List.of(),
-                    Duration.ZERO,
-                    List.of(),
-                    Optional.empty());
+            this(listenAddress, limits, timeouts, trustedProxies, List.of(), List.of(), Optional.empty());
         }
     }
 }

@@ -78,10 +78,6 @@ public enum RegistryProblem implements ProblemCode {
     SETTING_INVALID(ignored(
             "{source} sets {error}. This load balancer's default is used instead.",
             "Correct the setting, or upgrade this load balancer.")),
-    TIMEOUTS_SHORTENED(ignored(
-            "{source} sets timeouts that exceed timeouts.tenant-maximum of this load balancer ({seconds}"
-                    + " s), so the maximum is used.",
-            "Shorten the timeouts.")),
     HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
             "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
                     + " that this would affect, so the HSTS header is sent without includeSubDomains.",
@@ -208,17 +204,6 @@ public enum RegistryProblem implements ProblemCode {
                     + " add an endpoint only if its join token covers all of the application's domains and ports.",
             "Give the application its own name and domains, or join with a token that covers all"
                     + " domains and ports of the existing application.")),
-    SETTINGS_OF_FORMER_NAME(warning(
-            Subject.APPLICATION,
-            "{name} may have lost its settings",
-            "The application is served without the settings of applications/{application}, which no"
-                    + " application uses now. Its tenant may have moved it to another domain or port.",
-            "If the settings are meant for this application, move them to applications/{name}.")),
-    SETTINGS_NOT_FOR_TENANT(ignored(
-            "The application is served without the settings of applications/{application}, because"
-                    + " it belongs to a tenant, and those settings apply only to the operator's own"
-                    + " application of that name.",
-            "If the settings are meant for this tenant, set \"owner\": \"{owner}\" in applications/{application}.")),
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
             "{name} has no usable version",
@@ -332,16 +317,10 @@ public enum RegistryProblem implements ProblemCode {
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     HOST_OF_LOGIN(
-            lostClaim(
-                    "that host is used by the login {login}.",
-                    "To let this application use that host, an operator has to set \"owner\": \"{owner}\" in applications/{application}.")),
+            lostClaim("that host is used by the login {login}.", "Use a backend whose invitation has no limits.")),
     HOST_OF_OTHER_OWNER(lostClaim(
             "application {holder} of {owner} already uses {route}.",
             "To share the host, join with a token that explicitly lists {host}.")),
-    NAME_OF_OPERATOR(lostClaim(
-            "the operator's application {holder} has priority there.",
-            "To let this tenant serve that application, an operator has to set \"owner\": \"{owner}\" in"
-                    + " applications/{holder}.")),
     HOST_PASSED_THROUGH(lostClaim(
             "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),
     HOST_SERVED_BY_HTTP(

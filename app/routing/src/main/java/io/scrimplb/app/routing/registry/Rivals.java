@@ -155,7 +155,7 @@ public record Rivals(
      */
     Rivals withInForce(Claims owner, ContainerProtection present) {
         Map<String, ContainerProtection> next = new HashMap<>(containers);
-        next.merge(owner.tenant(), present, ContainerProtection::followedBy);
+        next.merge(TokenDomains.key(owner), present, ContainerProtection::followedBy);
         return new Rivals(waiting, earlier, next);
     }
 
@@ -169,7 +169,7 @@ public record Rivals(
         Offer.Container container = entry.terms().container();
         return container == null
                 ? Optional.empty()
-                : Optional.ofNullable(containers.get(entry.rights().tenant()))
+                : Optional.ofNullable(containers.get(TokenDomains.key(entry.rights())))
                         .filter(protection -> protection.keepsOut(container));
     }
 
@@ -257,7 +257,7 @@ public record Rivals(
         for (Offer entry : entries) {
             newerThan(entry)
                     .filter(newer -> decisions.isAskedFor(entry.terms().version(), newer.decidedAt()))
-                    .ifPresent(newer -> kept.remove(entry.rights().tenant()));
+                    .ifPresent(newer -> kept.remove(TokenDomains.key(entry.rights())));
         }
         return new Rivals(waiting, earlier, kept)
                 .without(mark -> !mark.isForeign()

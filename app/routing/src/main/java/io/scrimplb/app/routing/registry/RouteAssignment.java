@@ -7,7 +7,6 @@ import io.scrimplb.app.routing.registry.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -567,8 +566,8 @@ final class RouteAssignment {
                 || rival.rights().equals(claim.claimant().rights())) {
             return false;
         }
-        int own = claim.claimant().rights().specificity(host);
-        return rival.rank().limited() ? own < rival.rights().specificity(host) : own <= above.length();
+        int own = TokenDomains.specificity(claim.claimant().rights(), host);
+        return rival.rank().limited() ? own < TokenDomains.specificity(rival.rights(), host) : own <= above.length();
     }
 
     /**
@@ -578,10 +577,7 @@ final class RouteAssignment {
      * @param holder the name of the application that holds the route
      */
     private static Optional<Obstacle> namesake(RouteClaim claim, String holder) {
-        String name = claim.claimant().application();
-        return UpstreamSpec.localName(name).equals(holder)
-                ? Optional.of(RegistryProblem.NAME_OF_OPERATOR.obstacle(holder, ApplicationNames.ownerOf(name)))
-                : Optional.empty();
+        return Optional.empty();
     }
 
     /** Returns the host followed by all wildcards that cover it, ending with {@code *}. */

@@ -303,7 +303,7 @@ final class Sources {
             MemberSource known = away.get(away.size() - count);
             boolean fits = count <= MAX_AWAY;
             Claims claims = known.claims();
-            if (claims != null && !claims.isOperator()) {
+            if (claims != null && !claims.allowsAllRoutes()) {
                 long bytes = known.bytes(quota.cost());
                 ofTenants += bytes;
                 long own = byTenant.merge(claims, bytes, Long::sum);

@@ -27,7 +27,24 @@ record TokenDomains(Set<String> domains) {
         return !rights.unlimited()
                 && RouteAssignment.covering(host).stream()
                         .filter(domains::contains)
-                        .anyMatch(domain ->
-                                new Claims(List.of(domain), List.of()).specificity(host) > rights.specificity(host));
+                        .anyMatch(domain -> TokenDomains.specificity(new Claims(List.of(domain), List.of()), host)
+                                > TokenDomains.specificity(rights, host));
+    }
+
+    static String key(Claims rights) {
+        return rights.allowsAllRoutes() ? "" : rights.domains() + " " + rights.ports();
+    }
+
+    static int specificity(Claims rights, String domain) {
+        if (!domain.equals("*") && rights.domains().contains(domain)) {
+            return Integer.MAX_VALUE;
+        }
+        return rights.domains().isEmpty()
+                ? 1
+                : rights.domains().stream()
+                        .filter(rule -> Claims.covers(rule, domain))
+                        .mapToInt(String::length)
+                        .max()
+                        .orElse(0);
     }
 }

@@ -40,11 +40,14 @@ final class TokenSharing {
             return !rights.unlimited()
                     && !other.rights.unlimited()
                     && other.routes.hosts().stream()
-                            .anyMatch(host -> rights.specificity(host) < other.rights.specificity(host));
+                            .anyMatch(host -> TokenDomains.specificity(rights, host)
+                                    < TokenDomains.specificity(other.rights, host));
         }
 
         long specificity(Set<String> hosts) {
-            return hosts.stream().mapToLong(rights::specificity).sum();
+            return hosts.stream()
+                    .mapToLong(host -> TokenDomains.specificity(rights, host))
+                    .sum();
         }
     }
 

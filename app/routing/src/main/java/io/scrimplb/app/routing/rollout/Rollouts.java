@@ -149,8 +149,7 @@ public final class Rollouts {
         known.put(application, rollout);
         expected.put(application, Duration.ZERO);
         if (expected.size() > MAX_EXPECTED) {
-            // The table is full. Evict rollouts with operator decisions last, so that a tenant cannot erase a promotion
-            // or rollback by flooding the table.
+            // The table is full. Evict rollouts with operator decisions last.
             String least = Collections.min(
                     expected.keySet(),
                     Comparator.comparing(

@@ -15,10 +15,8 @@ import java.util.Locale;
  * @param target the object that changed
  * @param message a one-line description that does not repeat the target
  * @param revision the ID of the document revision created by a configuration change; empty for other events
- * @param byTenant whether a tenant's machine can trigger the event at will
  */
-public record ClusterEvent(
-        Severity severity, String kind, Target target, String message, String revision, boolean byTenant) {
+public record ClusterEvent(Severity severity, String kind, Target target, String message, String revision) {
     /** Longer messages are truncated. */
     private static final int MAX_CHARS = 400;
 
@@ -80,10 +78,6 @@ public record ClusterEvent(
         }
     }
 
-    public ClusterEvent(Severity severity, String kind, Target target, String message, String revision) {
-        this(severity, kind, target, message, revision, false);
-    }
-
     public ClusterEvent(Severity severity, String kind, Target target, String message) {
         this(severity, kind, target, message, "");
     }
@@ -98,11 +92,6 @@ public record ClusterEvent(
 
     public static ClusterEvent error(String kind, Target target, String message) {
         return new ClusterEvent(Severity.ERROR, kind, target, message);
-    }
-
-    /** Returns a copy marked as an event that a tenant's machine can trigger at will. */
-    public ClusterEvent causedByTenant() {
-        return new ClusterEvent(severity, kind, target, message, revision, true);
     }
 
     public String object() {

@@ -33,12 +33,6 @@ final class TunnelAddresses {
      */
     static final int MAX_BACKENDS = 1_000;
 
-    /**
-     * Maximum number of tunneled backends whose join tokens grant identical permissions. A limit is needed because each
-     * backend costs the load balancer a few hundred kilobytes of memory.
-     */
-    static final int MAX_OF_ONE_TOKEN = 50;
-
     private record Holder(Member member, InetAddress address, Claims rights) {}
 
     private final Consumer<String> removed;
@@ -68,14 +62,12 @@ final class TunnelAddresses {
         InetAddress usual = hash(describe(rights) + '\n' + backend.name() + '\n' + AddressText.of(backend.address()));
         Predicate<Holder> alike = holder -> describe(holder.rights()).equals(describe(rights));
         // Let a restarted backend reclaim the address of its previous process. The rights must match, so that one
-        // tenant cannot take another tenant's address.
+        // backend cannot take another backend's address.
         holders.entrySet()
                 .removeIf(last -> last.getValue().address().equals(usual)
                         && alike.test(last.getValue())
                         && !present.contains(last.getKey()));
-        boolean room = (rights.isOperator() || makeRoom(alike, MAX_OF_ONE_TOKEN, present))
-                && makeRoom(holder -> true, MAX_BACKENDS, present);
-        if (!room) {
+        if (holders.size() >= MAX_BACKENDS && !removeAbsent(present)) {
             return Optional.empty();
         }
         // Two backends can hash to the same tunnel address, such as Raspberry Pis in different homes with the same
@@ -92,15 +84,11 @@ final class TunnelAddresses {
         return holders.values().stream().anyMatch(holder -> holder.address().equals(address));
     }
 
-    private boolean makeRoom(Predicate<Holder> among, int limit, Set<String> present) {
-        return holders.values().stream().filter(among).count() < limit || removeAbsent(among, present);
-    }
-
-    /** Evicts the oldest matching backend that has left the cluster. Returns false if there is none. */
-    private boolean removeAbsent(Predicate<Holder> among, Set<String> present) {
+    /** Evicts the oldest backend that has left the cluster. Returns false if there is none. */
+    private boolean removeAbsent(Set<String> present) {
         for (Map.Entry<String, Holder> holder : holders.entrySet()) {
             String id = holder.getKey();
-            if (!present.contains(id) && among.test(holder.getValue())) {
+            if (!present.contains(id)) {
                 holders.remove(id);
                 removed.accept(TunnelPort.holder(holder.getValue().member()));
                 return true;

@@ -74,7 +74,7 @@ final class TunnelledBackend {
         announcement = next;
         facts = nextFacts;
         direct = findDirectAddress();
-        sharedNetworks = isOperatorOnThisHost() && ClusterIdentity.isNamedAfter(member.name(), ownMachine)
+        sharedNetworks = isUnrestrictedOnThisHost() && ClusterIdentity.isNamedAfter(member.name(), ownMachine)
                 ? findSharedNetworks()
                 : Set.of();
         Set<Ways> candidates = new LinkedHashSet<>();
@@ -82,9 +82,9 @@ final class TunnelledBackend {
         path.endpoints(candidates);
     }
 
-    /** Returns whether this backend belongs to the operator and runs on the load balancer's machine. */
-    private boolean isOperatorOnThisHost() {
-        return facts.claims().isOperator()
+    /** Returns whether this backend may use all routes and runs on the load balancer's machine. */
+    private boolean isUnrestrictedOnThisHost() {
+        return facts.claims().allowsAllRoutes()
                 && direct.filter(InetAddress::isLoopbackAddress).isPresent();
     }
 
@@ -156,12 +156,12 @@ final class TunnelledBackend {
     /**
      * Returns whether we may connect directly to an announced address. The backend's own address is always allowed.
      *
-     * <p>A private address, such as a container's 172.17.0.2, is also allowed for the operator's backends on this
-     * machine. Tenants are excluded so that they cannot point us at arbitrary hosts.
+     * <p>A private address, such as a container's 172.17.0.2, is also allowed for unrestricted backends on this
+     * machine. Limited backends are excluded so that they cannot point us at arbitrary hosts.
      */
     private boolean meansTheSame(InetAddress host, InetAddress backend) {
         return host.equals(backend)
-                || (isOperatorOnThisHost() && PrivateAddresses.isPrivate(host) && !host.isLinkLocalAddress());
+                || (isUnrestrictedOnThisHost() && PrivateAddresses.isPrivate(host) && !host.isLinkLocalAddress());
     }
 
     /**

@@ -215,8 +215,8 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     /**
-     * Returns whether a tenant's backend connects from the IP address of another load balancer, as can happen with port
-     * forwarding. Such a backend must use the tunnel. Direct connections to that address could give the tenant access
+     * Returns whether a backend with a token connects from the IP address of another load balancer, as can happen with port
+     * forwarding. Such a backend must use the tunnel. Direct connections to that address could give the backend access
      * to the load balancer's own ports.
      */
     private boolean isAtOtherLoadBalancer(TunnelledBackend backend) {
@@ -277,7 +277,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
             String name = backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_");
             if (backend.address.isEmpty()) {
                 problems.add(RoutingProblem.TUNNEL_LIMIT_REACHED
-                        .about(name, TunnelAddresses.MAX_BACKENDS, TunnelAddresses.MAX_OF_ONE_TOKEN)
+                        .about(name, TunnelAddresses.MAX_BACKENDS)
                         .withSince(since));
             } else if (since.plus(MISSING_AFTER).isBefore(now)) {
                 problems.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about(name).withSince(since));

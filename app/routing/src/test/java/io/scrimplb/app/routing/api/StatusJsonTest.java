@@ -63,10 +63,8 @@ class StatusJsonTest {
                                     Map.of(EndpointFact.EJECTED, Instant.EPOCH))),
                             null,
                             3,
-                            RolloutStatus.NONE,
-                            ""),
-                    new ApplicationStatus(
-                            "shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE, "")),
+                            RolloutStatus.NONE),
+                    new ApplicationStatus("shop", null, List.of(), List.of(), Instant.EPOCH, 0, RolloutStatus.NONE)),
             List.of(new ListenerStatus(ListenPort.tcp(80), AddressText.parse("0.0.0.0:80"), "http", true)),
             List.of(
                     new CertificateStatus(

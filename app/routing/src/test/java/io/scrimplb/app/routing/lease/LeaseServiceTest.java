@@ -323,7 +323,7 @@ class LeaseServiceTest {
         LeaseView operators = announce(request(port, Claims.UNLIMITED, "blog.example.com"));
         LeaseView tokens = announce(request(port, EXAMPLE_COM, "blog.example.com"));
 
-        assertThat(tokens.problems()).anyMatch(problem -> problem.startsWith("application blog@"));
+        assertThat(tokens.problems()).anyMatch(problem -> problem.contains("does not allow"));
         assertThat(leases.list(EXAMPLE_COM).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .extracting(LeaseView::id)
                 .containsExactly(tokens.id());

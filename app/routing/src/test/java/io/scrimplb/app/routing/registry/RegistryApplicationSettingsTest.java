@@ -12,17 +12,12 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
-import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
-import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,7 +71,6 @@ final class RegistryApplicationSettingsTest {
                         TimeoutSpec.defaults(),
                         List.of(),
                         List.of(),
-                        Duration.ofMinutes(10),
                         List.of(),
                         Optional.empty()),
                 Set.of(),
@@ -153,21 +147,6 @@ final class RegistryApplicationSettingsTest {
     }
 
     @Test
-    void aTenantNeedsThePortInItsTokenUnlessTheOperatorSetsPlainHttp() {
-        Claims httpsOnly = new Claims(List.of("a.test"), List.of(PortRange.of(443)));
-        encrypted().limited("web", httpsOnly, app("old", "a.test", "/", PLAIN));
-
-        assertThat(atPort80()).containsExactly("a.test/ redirected");
-        assertThat(problems("plain-http")).singleElement().asString().contains("port 80", "join token");
-
-        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true, false), decided("old@a.test", PLAIN));
-        assertThat(atPort80()).containsExactly("a.test/ plain");
-
-        encrypted().announce("web", httpsOnly, new Announcement(9, null, List.of()));
-        assertThat(atPort80()).as("nor after it has left").containsExactly("a.test/ redirected");
-    }
-
-    @Test
     void aTenantDoesNotExposeADomainOfAnotherOwner() {
         encrypted().backend("web", app("shop", "shop.test", "/", null), app("wiki", "wiki.b.test", "/wiki", null));
         cluster.limited("one", token("shop.test"), app("path", "shop.test", "/mine", PLAIN));
@@ -200,25 +179,6 @@ final class RegistryApplicationSettingsTest {
     }
 
     @Test
-    void onlyTheOperatorCanExceedTheMaximumForTimeouts() {
-        String wanted = "{'timeouts':{'connect':'9s','first-byte':'2h','tunnel-idle':'2h'}}";
-        with(ListenerTlsPolicy.OFF, SharedConfig.EMPTY).backend("web", app("own", "own.test", "/", wanted));
-        cluster.limited("one", token("a.test"), app("slow", "a.test", "/", wanted));
-
-        assertThat(timeoutsAt("own.test").firstByte()).contains(Duration.ofHours(2));
-        assertThat(timeoutsAt("a.test"))
-                .isEqualTo(new EndpointTimeouts(
-                        Optional.of(Duration.ofSeconds(9)),
-                        Optional.of(Duration.ofMinutes(10)),
-                        Optional.of(TimeoutSpec.defaults().tunnelIdle())));
-        assertThat(cluster.problems()).singleElement().asString().contains("slow@a.test", "tenant-maximum");
-
-        with(ListenerTlsPolicy.OFF, decided("slow@a.test", "{'timeouts':{'first-byte':'3h'}}"));
-        assertThat(timeoutsAt("a.test").firstByte()).contains(Duration.ofHours(3));
-        assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
     void anAnnouncementCannotChangeTheClientsTimeoutsNameAFileOrChooseALevel() {
         cluster.limited(
                 "one",
@@ -233,19 +193,5 @@ final class RegistryApplicationSettingsTest {
         assertThat(cluster.registry.spec().timeouts()).isEqualTo(TimeoutSpec.defaults());
         assertThat(cluster.upstreamAt("a.test").filters()).isEmpty();
         assertThat(String.join("\n", cluster.problems())).contains("client-idle", "must be inline HTML", "compress");
-    }
-
-    @Test
-    void aTenantCompressesWithItsOwnShareAndItsPagesCoverNoOtherApplication() {
-        String settings =
-                "{'compress':true,'filters':[{'when':{'paths':'/a'},'compress':true}],'error-pages':{'502':'<p>'}}";
-        cluster.backend("web", app("shop", "shop.test", "/", null));
-        cluster.limited("one", token("a.test"), app("shop", "a.test", "/", settings));
-
-        assertThat(cluster.upstreamAt("a.test").filters())
-                .map(FilterSpec::unconditional)
-                .filteredOn(CompressSpec.class::isInstance)
-                .containsExactly(CompressSpec.ON.of("a.test"), CompressSpec.ON.of("a.test"));
-        assertThat(cluster.upstreamAt("shop.test").filters()).isEmpty();
     }
 }

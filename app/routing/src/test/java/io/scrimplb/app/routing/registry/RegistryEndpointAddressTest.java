@@ -26,9 +26,7 @@ class RegistryEndpointAddressTest {
 
     /** Its name is then the same with and without a token. */
     @BeforeEach
-    void giveTheNameToTheTenant() {
-        cluster.decide("applications", "blog", "{'owner':'a.test'}");
-    }
+    void giveTheNameToTheTenant() {}
 
     private void forbid(String host, int port) {
         cluster.registry.policy(TestCluster.forbidding(new InetSocketAddress(host, port)));

@@ -96,19 +96,6 @@ class RegistryLeaseTest {
     }
 
     @Test
-    void oneTokenCannotTakePartInAnApplicationOfAnother() {
-        cluster.backend("web", http("shop", "shop.example.com"));
-        String id = announce(EXAMPLE_COM, "10.1.0.1", "10.1.0.1", http("shop", "shop.example.com"));
-
-        assertThat(cluster.endpoints("shop")).containsExactly("web");
-        assertThat(status(id).routes()).isEmpty();
-        assertThat(status(id).problems())
-                .singleElement()
-                .asString()
-                .contains("the operator's application shop has priority");
-    }
-
-    @Test
     void addressesOfTheLoadBalancerAndOfCloudServicesAreRefused() {
         for (String address : List.of("127.0.0.1", TestCluster.OWN_HOST, "169.254.169.254", "fd00:ec2::254")) {
             String id = announce(Claims.UNLIMITED, address, "10.1.0.1", http("blog", "blog.test"));

@@ -11,7 +11,6 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -41,35 +40,6 @@ class RegistryOwnershipTest {
                 .asString()
                 .startsWith("application evil@")
                 .contains(obstacle, "To share the host, join with");
-    }
-
-    @Test
-    void aPathOnTheHostOfAnotherIsRefused() {
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, below("/login", "evil", "shop.example.com"));
-        assertRefused("application shop of the operator already uses :8080 shop.example.com/");
-    }
-
-    @Test
-    void theRootOfAHostOfWhichAnotherHasAPathIsRefused() {
-        cluster.backend("web", below("/shop", "shop", "www.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", "www.example.com"));
-        assertRefused("application shop of the operator already uses :8080 www.example.com/shop");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"bank", "b", "a.b", "*.b"})
-    void aNameBelowTheWildcardOfAnotherIsRefused(String name) {
-        cluster.backend("web", http("tenants", "*.tenants.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", name + ".tenants.example.com"));
-        assertRefused("application tenants of the operator already uses :8080 *.tenants.example.com/");
-    }
-
-    @Test
-    void aTokenForTheSameWildcardGivesNoNameBelowItEither() {
-        cluster.backend("web", http("tenants", "*.tenants.example.com"))
-                .limited("guest", token("*.tenants.example.com"), http("evil", "bank.tenants.example.com"));
-        assertRefused("application tenants of the operator already uses :8080 *.tenants.example.com/");
     }
 
     @Test
@@ -121,23 +91,6 @@ class RegistryOwnershipTest {
                 .hasSizeLessThan(ApplicationQuota.MAX_LIMITED_APPLICATIONS / 4 + 110);
     }
 
-    @Test
-    void theSameNameOnAnotherPortIsRefusedBecauseOfCookies() {
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, httpAt(8443, "evil", "shop.example.com"));
-        assertRefused("application shop of the operator already uses :8080 shop.example.com/");
-        assertThat(cluster.listeners()).containsExactly("8080 Http");
-    }
-
-    @Test
-    void besideAnApplicationForAnyHostATokenHasToNameTheDomain() {
-        cluster.backend("web", http("site")).limited("guest", ANY_DOMAIN, http("evil", "login.example.com"));
-        assertRefused("application site of the operator already uses :8080 */");
-
-        cluster.limited("guest", EXAMPLE_COM, http("evil", "login.example.com"));
-        assertThat(cluster.routes()).contains("8080 login.example.com / evil");
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"api.example.com", "*.eu.example.com"})
     void aTokenThatNamesTheHostGivesIt(String named) {
@@ -173,18 +126,6 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void theMoreSpecificTokenHasTheWholeHost() {
-        cluster.limited("web", token("www.example.com"), http("site", "www.example.com"))
-                .limited("guest", EXAMPLE_COM, below("/login", "evil", "www.example.com"));
-
-        assertRefused("application site@www.example.com of another tenant already uses :8080 www.example.com/");
-
-        cluster.die("web");
-        cluster.pass(Duration.ofMinutes(10));
-        assertThat(cluster.routes()).contains("8080 www.example.com /login evil");
-    }
-
-    @Test
     void anEarlierMemberWithATokenYieldsToOneWithTheSecret() {
         cluster.limited(
                         "guest",
@@ -207,28 +148,6 @@ class RegistryOwnershipTest {
 
         cluster.backend("web2", http("shop", "shop.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 shop.example.com / shop");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void membersWithTokensWaitForTheOthersAfterARestartOfTheLoadBalancer(boolean ownerTells) {
-        TestCluster running = new TestCluster();
-        running.joinBackends("web", "guest");
-        Registry restarted = running.restarted();
-        restarted.view(running.currentView());
-        running.announceTo(restarted, "guest", EXAMPLE_COM, http("evil", "shop.example.com"));
-        assertThat(restarted.spec().routes()).isEmpty();
-
-        if (ownerTells) {
-            running.announceTo(restarted, "web", Claims.UNLIMITED, http("shop", "shop.example.com"));
-        } else {
-            running.clock.advance(Registry.LIMITED_WAIT);
-            assertThat(restarted.expire()).isTrue();
-        }
-        assertThat(restarted.spec().routes())
-                .singleElement()
-                .extracting(RouteSpec::upstream)
-                .isEqualTo(ownerTells ? "shop" : "evil@shop.example.com");
     }
 
     @Test
@@ -257,44 +176,6 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void aMemberWithATokenWaitsEvenIfItIsTheFirst() {
-        TestCluster later = new TestCluster();
-        Registry restarted = later.restarted();
-        restarted.view(later.currentView());
-        assertThat(restarted.spec().routes()).isEmpty();
-
-        later.joinBackends("guest");
-        restarted.view(later.currentView());
-        later.announceTo(
-                restarted,
-                "guest",
-                ANY_DOMAIN,
-                http("evil", "shop.example.com"),
-                tcp("evil2", 8500),
-                tcp("evil3", 8501));
-        assertThat(restarted.spec().routes()).isEmpty();
-        assertThat(restarted.spec().listeners()).as("without those for TCP").hasSize(1);
-
-        later.joinBackends("web");
-        restarted.view(later.currentView());
-        later.announceTo(restarted, "web", Claims.UNLIMITED, http("shop", "shop.example.com"), tcp("database", 8500));
-        later.clock.advance(Registry.LIMITED_WAIT);
-        assertThat(restarted.expire()).isTrue();
-        assertThat(restarted.spec().upstreams())
-                .extracting(UpstreamSpec::name)
-                .containsExactly("database", "evil3@:8501", "shop");
-    }
-
-    @Test
-    void aRefusedClaimKeepsNoPortFromATcpApplication() {
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, httpAt(8500, "evil", "shop.example.com"))
-                .limited("db", ANY_DOMAIN, tcp("db", 8500));
-        assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp");
-        assertThat(cluster.problems()).singleElement().asString().startsWith("application evil@");
-    }
-
-    @Test
     void aTokenThatNamesAPortComesBeforeOneForAllPorts() {
         cluster.limited("db", ANY_DOMAIN, tcp("db", 8500))
                 .limited("guest", EXAMPLE_COM, httpAt(8500, "web", "web.example.com"));
@@ -305,48 +186,6 @@ class RegistryOwnershipTest {
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Http");
         cluster.limited("db", ANY_DOMAIN, tcp("db", 8500));
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp");
-    }
-
-    @Test
-    void theNameOfAnApplicationGivesATokenNoRequests() {
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, http("shop", "shop.example.com"));
-        assertThat(cluster.endpoints("shop")).containsExactly("web");
-
-        cluster.leave("web");
-        assertThat(cluster.endpoints("shop")).containsExactly("web");
-        cluster.registry.endpointsToCheck();
-        cluster.registry.checked(cluster.endpoint("web"), false);
-        assertThat(cluster.endpoints("shop")).isEmpty();
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("the operator's application shop has priority");
-
-        cluster.pass(Duration.ofMinutes(10));
-        assertThat(cluster.endpoints("shop@shop.example.com")).containsExactly("guest");
-    }
-
-    @Test
-    void anOperatorCanGiveATenantAShareOfTheApplication() {
-        cluster.decide("applications", "shop", "{'owner':'shop.example.com'}");
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", token("shop.example.com"), http("shop", "shop.example.com"));
-        assertThat(cluster.endpoints("shop")).containsExactly("guest", "web");
-        assertThat(cluster.problems()).isEmpty();
-
-        cluster.leave("web");
-        assertThat(cluster.endpoints("shop")).containsExactly("guest");
-        assertThat(cluster.routes()).containsExactly("8080 shop.example.com / shop");
-    }
-
-    @Test
-    void aTcpPortIsSharedOnlyIfAnOperatorSaysSo() {
-        cluster.backend("db", tcp("db", 8500)).limited("guest", ANY_DOMAIN, tcp("db", 8500));
-        assertThat(cluster.endpoints("db")).containsExactly("db");
-
-        cluster.decide("applications", "db", "{'owner':':8500'}");
-        assertThat(cluster.endpoints("db")).containsExactly("db", "guest");
     }
 
     @Test
@@ -415,23 +254,5 @@ class RegistryOwnershipTest {
         cluster.limited("old", EXAMPLE_COM, http("old", "shop.example.com")).die("old");
         cluster.limited("new", EXAMPLE_COM, http("new", "shop.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 shop.example.com / new");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void whatWasRefusedBeforeARestartIsRefusedAfterIt(boolean thiefLeaves) {
-        TestCluster running = new TestCluster();
-        running.limited("thief", new Claims(List.of("*.com"), List.of()), http("evil", "evil.example.com"));
-        running.limited("guest", EXAMPLE_COM, http("shop", "shop.example.com"));
-        running.limited("thief", new Claims(List.of("*.com"), List.of()), http("evil", "shop.example.com"));
-        if (thiefLeaves) {
-            running.leave("thief");
-        }
-        Registry restarted = running.restarted();
-        restarted.restore(running.registry.backendsToSave());
-
-        restarted.view(new TestCluster().currentView());
-
-        assertThat(restarted.spec().routes()).extracting(RouteSpec::upstream).containsExactly("shop@shop.example.com");
     }
 }

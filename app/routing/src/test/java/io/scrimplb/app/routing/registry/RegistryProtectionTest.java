@@ -17,7 +17,6 @@ import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -535,7 +534,7 @@ class RegistryProtectionTest {
         assertThat(cluster.routes()).contains(CLOSED_ROUTE);
         assertThat(cluster.registry.closedPaths())
                 .filteredOn(entry -> !entry.places().isEmpty())
-                .extracting(entry -> UpstreamSpec.localName(entry.name()))
+                .extracting(entry -> entry.name())
                 .contains("db", "lasting", "run" + (runs - 1))
                 .doesNotContain("run0");
     }
@@ -916,20 +915,6 @@ class RegistryProtectionTest {
         assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"admin", "other"})
-    void aTenantWithItsOwnProtectionDoesNotTakeTheRouteOfAnotherOne(String name) {
-        cluster.limited("owner", token("a.test"), ADMIN);
-        announce("owner", token("a.test"));
-
-        cluster.limited("equal", token("a.test", "b.test"), application(name, "a.test", "/admin", OTHER_ALLOW));
-        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
-
-        announce("owner", token("a.test"), ADMIN);
-        assertThat(cluster.routes()).containsExactly("8080 a.test /admin admin");
-        assertThat(cluster.endpoints("admin@a.test")).containsExactly("owner");
-    }
-
     @Test
     void ofTwoTenantsThatServeAProtectedApplicationTogetherEitherOneCanGo() {
         cluster.limited("first", token("a.test"), ADMIN);
@@ -1073,18 +1058,6 @@ class RegistryProtectionTest {
         remove("tenant", "admin");
 
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
-    }
-
-    @Test
-    void aTenantReopensItsOwnPathByTheNameThatItKnows() {
-        Claims rights = token("a.test");
-        cluster.limited("tenant", rights, SITE, ADMIN);
-        announce("tenant", rights, SITE);
-        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin@a.test");
-
-        remove("tenant", "admin");
-
-        assertThat(cluster.routes()).containsExactly(SITE_ROUTE);
     }
 
     @Test

@@ -54,20 +54,6 @@ class RegistryQuotaTest {
     }
 
     @Test
-    void theApplicationsOfAMemberWithATokenAreLimited() {
-        TestCluster cluster = new TestCluster();
-        cluster.limited("guest", TOKEN, applications("a", ApplicationQuota.APPLICATIONS_PER_LIMITED_MEMBER + 5, 1));
-        assertThat(hosts(cluster, "a")).isEqualTo(ApplicationQuota.APPLICATIONS_PER_LIMITED_MEMBER);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .startsWith("member guest-")
-                .contains(
-                        "may have at most 100 applications, so 5 are left out",
-                        "left out: a100@d0.a100.example.com, a101@");
-    }
-
-    @Test
     void theNamesOfAMemberWithATokenAreLimited() {
         TestCluster cluster = new TestCluster();
         cluster.limited("guest", TOKEN, applications("a", 11, 50));
@@ -112,17 +98,6 @@ class RegistryQuotaTest {
     }
 
     @Test
-    void twentyChildrenWithOneTokenOfferAHundredApplicationsEach() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(140L << 20, 2));
-        for (int rack = 0; rack < 21; rack++) {
-            assertThat(cluster.problems()).isEmpty();
-            cluster.limited("rack" + rack, TOKEN, applications("a", 100, 1));
-        }
-        assertThat(cluster.endpoints("a99@d0.a99.example.com")).hasSize(20);
-        assertThat(cluster.problems()).singleElement().asString().contains("than the load balancer has room for");
-    }
-
-    @Test
     void eachVersionOfAChildTakesRoomButPushesOutNoApplication() {
         TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(400_000, 2));
         cluster.limited("child", TOKEN, version("a", 7), version("b", 0));
@@ -148,7 +123,7 @@ class RegistryQuotaTest {
                 .withPort(3000 + patch)
                 .withVersion("1.0." + patch)
                 .withWeight(1)
-                .withBranch(new Branch(List.of("child"), 1, 1, Branch.State.FIT, null));
+                .withBranch(new Branch(List.of("child"), 1, 1, Branch.State.FIT, false));
     }
 
     @Test

@@ -9,10 +9,8 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.TunnelMode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -159,29 +157,5 @@ class RegistryRemovalTest {
 
         assertThat(cluster.problems()).singleElement().asString().contains("to serve a directory or socket");
         assertThat(cluster.endpoints("site")).containsExactly("lb");
-    }
-
-    @Test
-    void anInquiryOfATokenChangesNothingAndTellsNothingAboutOtherDomains() {
-        cluster.backend("web", SITE).limited("tenant", token("b.test"));
-        var before = cluster.registry.spec();
-
-        Placement foreign = cluster.registry
-                .placement(
-                        cluster.member("tenant"),
-                        new Inquiry(1, Inquiry.Question.ADDING, http("mine", "a.test")),
-                        port -> true)
-                .orElseThrow();
-        Placement sameName = cluster.registry
-                .placement(
-                        cluster.member("tenant"),
-                        new Inquiry(2, Inquiry.Question.ADDING, http("site", "b.test")),
-                        port -> true)
-                .orElseThrow();
-
-        assertThat(foreign.state()).isEqualTo(Placement.State.REFUSED);
-        assertThat(foreign.notes()).noneMatch(line -> line.contains("site"));
-        assertThat(sameName.state()).isEqualTo(Placement.State.FREE);
-        assertThat(cluster.registry.spec()).isEqualTo(before);
     }
 }

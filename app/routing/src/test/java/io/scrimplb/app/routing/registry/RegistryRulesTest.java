@@ -173,8 +173,6 @@ class RegistryRulesTest {
         cluster.limited("guest", TOKEN, blog(3000, "{'allow': 'home.example.com'}"));
 
         assertThat(upstream().filters())
-                .containsExactly(
-                        new DenySpec(List.of("bad.example.com")),
-                        new AllowSpec(List.of("home.example.com"), TOKEN.tenant()));
+                .containsExactly(new DenySpec(List.of("bad.example.com")), new AllowSpec(List.of("home.example.com")));
     }
 }

@@ -139,20 +139,6 @@ final class RegistrySettingsTest {
         assertThat(cluster.problems()).singleElement().asString().contains("newer-", "Its endpoint is left out");
     }
 
-    @Test
-    void aMemberWithATokenIsNeitherOpenedNorLocksOutTheClientsOfOthers() {
-        cluster.decide("applications", "shop", "{'owner':'shop.test'}");
-        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
-        cluster.limited(
-                "guest",
-                new Claims(List.of("*.shop.test", "shop.test"), List.of()),
-                shop(ApplicationProtocol.HTTP, PROTECTED));
-
-        assertThat(upstream().filters()).isEmpty();
-        assertThat(cluster.endpoints("shop")).containsExactly("first");
-        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("its filters differ"));
-    }
-
     /** Requests wait for the next endpoint after they have passed the filters. */
     @Test
     void anApplicationWithoutEndpointsKeepsItsFilters() {

@@ -27,7 +27,6 @@ import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -104,7 +103,7 @@ class RegistryTlsTest {
 
     private UpstreamSpec upstream(String name) {
         return cluster.registry.spec().upstreams().stream()
-                .filter(one -> UpstreamSpec.localName(one.name()).equals(name))
+                .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow();
     }
@@ -306,25 +305,6 @@ class RegistryTlsTest {
     }
 
     @Test
-    void tlsApplicationsGetOnlyAllowedDomains() {
-        cluster.registry.policy(policy(ON, 443, "*.example.com"));
-        cluster.registry.material(board.material());
-        cluster.limited(
-                "web",
-                new Claims(List.of("a.example.com"), List.of(PortRange.of(8443))),
-                tls("x", 443, "a.example.com"));
-        assertThat(passthroughs()).isEmpty();
-        cluster.limited(
-                "web",
-                new Claims(List.of("a.example.com"), List.of(PortRange.of(443))),
-                tls("x", null, "a.example.com", "b.example.com", "evil.org"));
-        assertThat(passthroughs()).containsExactly("443 a.example.com x@a.example.com");
-        assertThat(cluster.problems())
-                .anyMatch(problem -> problem.contains("evil.org, which is not in allowed-domains"))
-                .anyMatch(problem -> problem.contains("b.example.com, which its join token does not allow"));
-    }
-
-    @Test
     void theProtocolDecidesHowEndpointsAreConnected() {
         cluster.backend(
                 "web",
@@ -371,30 +351,6 @@ class RegistryTlsTest {
     }
 
     @Test
-    void connectionTermsComeFromMembersWithTheSecretAndThenFromTheFirst() {
-        Claims token = new Claims(List.of("b.test"), List.of(PortRange.of(8080)));
-        cluster.decide("applications", "b", "{'owner':'b.test'}");
-        cluster.limited("early", token, https("b", new BackendTls(null, null, true), "b.test"));
-        assertThat(upstream("b").connection().tls().insecure()).isTrue();
-
-        cluster.backend("owner", https("b", null, "b.test"));
-        assertThat(upstream("b").connection().tls().insecure()).isFalse();
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("early-", "sets backend-tls", "owner-", "the values from owner-");
-
-        cluster.registry.staticApplications(List.of(new StaticBackend(
-                Application.named("b")
-                        .withProtocol(ApplicationProtocol.HTTPS)
-                        .withDomains(List.of("b.test"))
-                        .withOptions(
-                                ApplicationOptions.NONE.withBackendTls(new BackendTls(null, "static.test", false))),
-                List.of(new InetSocketAddress("192.0.2.7", 443)))));
-        assertThat(upstream("b").connection().tls().serverName()).contains("static.test");
-    }
-
-    @Test
     void hstsIncludesSubdomainsOnlyIfTheMemberMayClaimThem() {
         ApplicationOptions hsts = ApplicationOptions.NONE.withHsts(new Hsts(3600, true));
         cluster.limited(
@@ -420,21 +376,6 @@ class RegistryTlsTest {
 
         cluster.backend("web2", with(http("shop", "shop.test"), ApplicationProtocol.HTTP, hsts));
         assertThat(upstream("shop").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), true));
-    }
-
-    @Test
-    void hstsDependsOnAllHostsOfTheApplication() {
-        ApplicationOptions hsts = ApplicationOptions.NONE.withHsts(new Hsts(3600, true));
-        Claims limits = new Claims(List.of("*.example.org", "example.com"), List.of(PortRange.of(8080)));
-        cluster.limited("web", limits, with(http("shop", "a.example.org"), ApplicationProtocol.HTTP, hsts));
-        assertThat(upstream("shop").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), true));
-
-        // The first offer decides, and its token does not cover names below example.com.
-        cluster.decide("applications", "shop", "{'owner':'a.example.org'}");
-        cluster.limited(
-                "web2", limits, with(http("shop", "a.example.org", "example.com"), ApplicationProtocol.HTTP, hsts));
-        assertThat(upstream("shop").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), false));
-        assertThat(cluster.problems()).singleElement().asString().contains("include-subdomains");
     }
 
     @Test

@@ -9,20 +9,14 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
-import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backend with a join token gets. */
 class RegistryTokenTest {
@@ -45,19 +39,6 @@ class RegistryTokenTest {
 
         assertThat(cluster.routes()).containsExactly("8080 *.blog.example.com / blog", "8080 blog.example.com / blog");
         assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
-    void aDomainBeyondTheTokenIsRefusedAndTheOthersAreRouted() {
-        cluster.limited("web", EXAMPLE_COM, http("blog", "blog.example.com", "bank.test", "example.com"));
-
-        assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog");
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .startsWith("application blog@blog.example.com: web-")
-                .endsWith(" claims bank.test, example.com, which its join token does not allow. The token"
-                        + " covers *.example.com. Hint: Use another domain or another token.");
     }
 
     @Test
@@ -141,29 +122,6 @@ class RegistryTokenTest {
     }
 
     @Test
-    void theNameOfAnotherApplicationGivesNoDomainsBeyondTheToken() {
-        cluster.backend("bank", http("bank", "bank.test"));
-
-        cluster.limited("evil", EXAMPLE_COM, http("bank", "a.example.com"));
-
-        assertThat(cluster.endpoints("bank")).containsExactly("bank");
-        assertThat(cluster.membersAt("a.example.com")).containsExactly("evil");
-        assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
-    void aMemberWithTheSecretGetsAnApplicationNameThatATokenTookFirst() {
-        cluster.limited("evil", EXAMPLE_COM, tcp("bank", 8500), http("shop", "a.example.com"));
-
-        cluster.backend("bank", http("bank", "bank.test"), http("shop", "shop.test"));
-
-        assertThat(cluster.endpoints("bank")).containsExactly("bank");
-        assertThat(cluster.endpoints("shop")).containsExactly("bank");
-        assertThat(cluster.routes())
-                .containsExactly("8080 a.example.com / shop", "8080 bank.test / bank", "8080 shop.test / shop");
-    }
-
-    @Test
     void aMemberWithoutAcceptedRoutesGetsNoRequests() {
         cluster.backend("bank", http("bank", "bank.test"));
         cluster.limited("evil", EXAMPLE_COM, http("bank", "bank.test"));
@@ -180,16 +138,6 @@ class RegistryTokenTest {
 
         assertThat(cluster.membersAt("b.example.com")).containsExactly("web1", "web2", "web3");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / blog", "8080 b.example.com / blog");
-        assertThat(cluster.problems()).isEmpty();
-    }
-
-    @Test
-    void tenantsMayUseTheSameName() {
-        cluster.limited("com", EXAMPLE_COM, http("web", "a.example.com"))
-                .limited("org", EXAMPLE_ORG, http("web", "a.example.org"));
-
-        assertThat(cluster.endpoints("web@a.example.com")).containsExactly("com");
-        assertThat(cluster.endpoints("web@a.example.org")).containsExactly("org");
         assertThat(cluster.problems()).isEmpty();
     }
 
@@ -211,20 +159,6 @@ class RegistryTokenTest {
     }
 
     @Test
-    void aMemberWithATokenIsLeftOutAsSoonAsTheOthersClaimMore() {
-        cluster.decide("applications", "blog", "{'owner':'a.example.com'}");
-        cluster.backend("web", http("blog", "a.example.com"))
-                .limited("com", domains("a.example.com"), http("blog", "a.example.com"));
-        assertThat(cluster.endpoints("blog")).containsExactly("com", "web");
-
-        cluster.announce("web", http("blog", "a.example.com", "bank.test"));
-        assertThat(cluster.endpoints("blog")).containsExactly("web");
-
-        cluster.announce("web", http("blog", "a.example.com"));
-        assertThat(cluster.endpoints("blog")).containsExactly("com", "web");
-    }
-
-    @Test
     void theStatusShowsWhatEachMemberMayOffer() {
         cluster.joinLoadBalancer("lb2");
         cluster.backend("free", http("blog", "a.example.com"));
@@ -239,52 +173,6 @@ class RegistryTokenTest {
                         "lb " + Claims.UNLIMITED,
                         "lb2 " + Claims.UNLIMITED,
                         "silent null");
-    }
-
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
-    void nobodyEverGetsRequestsBeyondItsToken(long seed) {
-        Random random = new Random(seed);
-        List<Claims> tokens = List.of(
-                Claims.UNLIMITED,
-                EXAMPLE_COM,
-                EXAMPLE_ORG,
-                domains("*"),
-                domains("*.example.com", "*.example.org"),
-                ports(PortRange.of(8080)),
-                new Claims(List.of("a.example.com"), List.of(PortRange.of(8081))));
-        if (seed % 2 == 0) {
-            cluster.decide("applications", "app0", "{'owner':'a.example.com'}");
-        }
-        List<String> present = new ArrayList<>();
-        for (int step = 0; step < TestSize.of(100, 400); step++) {
-            if (random.nextInt(4) == 0 && !present.isEmpty()) {
-                cluster.leave(present.remove(random.nextInt(present.size())));
-            } else {
-                String name = "m" + random.nextInt(12);
-                if (!present.contains(name)) {
-                    present.add(name);
-                }
-                Claims limits = tokens.get(Integer.parseInt(name.substring(1)) % tokens.size());
-                cluster.limited(name, limits, anyApplications(random));
-            }
-            Map<String, Claims> limits = new HashMap<>();
-            cluster.registry.status().members().stream()
-                    .filter(member -> member.claims() != null)
-                    .forEach(member -> limits.put(member.handle(), member.claims()));
-            ProxySpec spec = cluster.registry.spec();
-            for (UpstreamSpec upstream : spec.upstreams()) {
-                for (EndpointSpec endpoint : upstream.endpoints()) {
-                    assertThat(placesOf(spec, upstream.name()))
-                            .as("seed %d step %d: %s of %s", seed, step, endpoint.member(), upstream.name())
-                            .allMatch(place -> limits.get(endpoint.member()).allowsPort(place.getKey())
-                                    && (place.getValue().isEmpty()
-                                            ? limits.get(endpoint.member()).allowsWholePort(place.getKey())
-                                            : limits.get(endpoint.member()).allowsDomain(place.getValue())));
-                }
-            }
-        }
-        assertThat(cluster.registry.spec().upstreams()).isNotEmpty();
     }
 
     /** Port and host of all routes to an upstream. */

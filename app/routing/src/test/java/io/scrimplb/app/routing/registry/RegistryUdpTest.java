@@ -42,7 +42,6 @@ final class RegistryUdpTest {
                         TimeoutSpec.defaults(),
                         List.of(),
                         List.of(),
-                        Duration.ZERO,
                         List.of(),
                         nameServer),
                 Set.of()));

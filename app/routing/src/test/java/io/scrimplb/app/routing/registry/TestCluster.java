@@ -309,7 +309,6 @@ public final class TestCluster {
         registry.policy(policy(read.config(), Map.of()));
     }
 
-    /** @param scaled as in {@link ApplicationNames} */
     static RegistryPolicy policy(SharedConfig config, Map<String, Set<String>> scaled) {
         RegistryPolicy plain = policy(List.of());
         ClaimPolicy claims = new ClaimPolicy(
@@ -318,7 +317,6 @@ public final class TestCluster {
                 DEFAULT_PORT,
                 ApplicationDefaults.BUILT_IN.with(config),
                 ListenerTlsPolicy.OFF,
-                ApplicationNames.of(config, scaled),
                 Optional.empty());
         return new RegistryPolicy(claims, plain.retention(), plain.forwarding(), Set.of(), config);
     }
@@ -404,8 +402,7 @@ public final class TestCluster {
 
     private static Stream<String> texts(RouteSpec route) {
         return route.pathPrefixes().stream()
-                .map(path -> route.listener() + " " + route.host() + " " + path + " "
-                        + UpstreamSpec.localName(route.upstream()));
+                .map(path -> route.listener() + " " + route.host() + " " + path + " " + route.upstream());
     }
 
     /** Sorted names of the members behind an upstream; suspected and leaving ones with a question mark. */

@@ -43,17 +43,6 @@ final class TokenDomainsTest {
         assertThat(cluster.membersAt(BLOG)).containsExactly("wide");
     }
 
-    @Test
-    void theApplicationOfAnOwnerWhoRestartsKeepsServing() {
-        cluster.registry.tokenDomains(Set.of(ALL, BLOG));
-        cluster.limited("owner", token(BLOG), http("blog", BLOG));
-        cluster.limited("wide", token(ALL), http("blog", BLOG));
-
-        cluster.leave("owner");
-
-        assertThat(cluster.membersAt(BLOG)).containsExactly("owner");
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {BLOG, "*.shop.example.com"})
     void theWildcardOfAWiderTokenDoesNotAnswerForIt(String owned) {

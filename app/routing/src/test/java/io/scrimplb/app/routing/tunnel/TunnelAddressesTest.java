@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.tunnel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
@@ -67,21 +66,12 @@ final class TunnelAddressesTest {
     }
 
     @Test
-    void theOperatorsInvitedMachinesHaveNoLimitOfTheirOwn() {
-        for (int i = 0; i <= TunnelAddresses.MAX_OF_ONE_TOKEN; i++) {
-            assertThat(join("id" + i, "pi" + i, new Claims(List.of(), TokenFlags.ANY_PORT)))
-                    .isPresent();
-        }
-    }
-
-    @Test
-    void oneTokenHasALimitAndThoseThatLeftMakeRoom() {
-        for (int i = 0; i < TunnelAddresses.MAX_OF_ONE_TOKEN; i++) {
+    void theNumberOfBackendsIsLimitedAndThoseThatLeftMakeRoom() {
+        for (int i = 0; i < TunnelAddresses.MAX_BACKENDS; i++) {
             assertThat(join("id" + i, "pi" + i, SHOP)).isPresent();
         }
 
         assertThat(join("more", "more", SHOP)).isEmpty();
-        assertThat(join("blog", "blog", BLOG)).isPresent();
 
         present.remove("id7");
         assertThat(join("more", "more", SHOP)).isPresent();

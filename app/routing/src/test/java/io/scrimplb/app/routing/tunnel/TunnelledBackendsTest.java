@@ -155,7 +155,7 @@ final class TunnelledBackendsTest {
 
     @Test
     void aBackendBeyondTheLimitOffersNothingAndIsNamed() {
-        for (int i = 0; i <= TunnelAddresses.MAX_OF_ONE_TOKEN; i++) {
+        for (int i = 0; i <= TunnelAddresses.MAX_BACKENDS; i++) {
             tunnels.announced(join("pi" + i), shop(TunnelMode.ON), BEHIND_NAT);
         }
 
@@ -164,7 +164,7 @@ final class TunnelledBackendsTest {
                 .filteredOn(line -> line.contains("tunnel-limit-reached"))
                 .singleElement()
                 .asString()
-                .startsWith("tunnel of pi50 ");
+                .startsWith("tunnel of pi1000 ");
     }
 
     private static TunnelledBackend backend(Announcement announcement, String seen) {
@@ -255,7 +255,7 @@ final class TunnelledBackendsTest {
         // As the package names it.
         "lb-backend-3c4b, 127.0.0.1, false, 127.0.0.2, true",
         "pi-backend-3c4b, 127.0.0.1, false, 127.0.0.2, false",
-        // A tenant.
+        // A limited backend.
         "lb, 127.0.0.1, true, 127.0.0.2, false",
         // In a container, or on another machine of the same name.
         "lb, 192.168.1.10, false, 127.0.0.2, false",
@@ -265,7 +265,7 @@ final class TunnelledBackendsTest {
         "lb, 127.0.0.1, false, 198.51.100.2, false"
     })
     void theContainersOfAnOperatorOnThisMachineNeverUseTheTunnel(
-            String machine, String seen, boolean tenant, String host, boolean direct) {
+            String machine, String seen, boolean guest, String host, boolean direct) {
         NamedEndpoint container = NamedEndpoint.of("web", null).at(host, new AddressRange(ip(host), 24));
         List<Application> applications = List.of(
                 http("shop", "shop.test").at(80, container),
@@ -274,7 +274,7 @@ final class TunnelledBackendsTest {
         tunnels.announced(
                 join(machine),
                 new Announcement(1, seen, applications, false, TunnelMode.AUTO),
-                new MemberFacts(tenant ? SHOP : Claims.UNLIMITED, IpLiteral.parse(seen)));
+                new MemberFacts(guest ? SHOP : Claims.UNLIMITED, IpLiteral.parse(seen)));
 
         assertThat(last().announcement().applications())
                 .hasSize(2)

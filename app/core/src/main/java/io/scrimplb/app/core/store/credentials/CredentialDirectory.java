@@ -119,18 +119,6 @@ public final class CredentialDirectory {
         return false;
     }
 
-    /**
-     * Returns the valid credentials that belong to tenants rather than to the cluster's operator. Invitations that have
-     * already been used are left out.
-     */
-    List<IssuedCredential> ofTenants() {
-        Instant now = store.now();
-        return valid().filter(one -> !one.claims().isOperator() && !one.isExpired(now))
-                .filter(one -> one.kind() != Kind.INVITATION
-                        || table.machinesOf(one.id()).isEmpty())
-                .toList();
-    }
-
     /** Lists the current cluster members. Also lists absent machines if they are allowed to rejoin. */
     public List<MemberListing> members() {
         Membership joined = cluster.get();

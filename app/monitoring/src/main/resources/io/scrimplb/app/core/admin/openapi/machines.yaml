@@ -29,7 +29,6 @@ paths:
                         shown-with: {type: string, description: "For a backend on the machine of a load balancer, the `member` of that load balancer"}
                         host: {type: string, description: The machine's name in `members` documents}
                         self: {type: boolean}
-                        tenant: {type: boolean, description: Whether its token limits domains or ports}
                         path: {enum: [direct, tunnel, local], description: How this load balancer reaches its applications}
                         version: {type: string, description: Version of Scrimp LB}
                         cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}

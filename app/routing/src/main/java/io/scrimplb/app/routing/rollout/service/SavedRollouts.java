@@ -52,8 +52,7 @@ public final class SavedRollouts {
 
     private String text(List<RolloutMessage> messages) {
         StringBuilder text = new StringBuilder(cluster.text()).append('\n');
-        // The file's size is limited, so write the latest decisions first. Tenants must not crowd out an operator's
-        // rollback by creating many rollouts.
+        // The file's size is limited, so write the latest decisions first.
         List<RolloutMessage> decidedFirst = new ArrayList<>(messages);
         decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
         for (RolloutMessage message : decidedFirst) {
