@@ -40,8 +40,6 @@ check_three_commands() {
   has "options of the load balancer" -XX:MaxDirectMemorySize "$(on bare ps -ww -o args= -p "$(main_pid)")"
   has "class data archive" /var/cache/scrimplb/classes- "$(on bare cat "/proc/$(main_pid)/maps")"
   has "sudo scrimp status" blog "$(in_shell 'sudo scrimp status')"
-  quietly on bare systemctl enable --now scrimplb-backend
-  await "the backend" in_shell 'sudo scrimp healthcheck --admin-address 127.0.0.1:9495'
   say "without Java, the three commands of install.md lead to an answer by HTTPS"
 }
 

@@ -142,21 +142,13 @@ check_groups_for_sockets() {
 }
 
 check_withdrawal() {
-  has "a second reader" "sudo scrimp lb --no-docker" "$(as_admin host sudo scrimp backend --docker 2>&1 || true)"
+  has "a second service" "needs only one" "$(as_admin host sudo scrimp backend --docker 2>&1 || true)"
   same "the backend after this refusal" "inactive scrimplb-backend scrimplb-config" \
     "$(on host systemctl is-active scrimplb-backend || true) $(on host id -nG scrimplb-backend)"
 
   quietly as_admin host sudo scrimp lb --no-docker
   ! has_socket || fail "--no-docker leaves the socket to the load balancer"
   same "the PHP site after --no-docker" 42 "$(visit shop.example.com)"
-
-  quietly as_admin host sudo scrimp backend --docker
-  await "a container of the separate backend" prints Hello visit site1.example.com
-  await "one machine in the status" on host sh -c 'scrimp status | grep "load balancer, backend"'
-  same "the PHP site beside a backend" 42 "$(visit shop.example.com)"
-  has "a second reader" "sudo scrimp backend --no-docker" "$(as_admin host sudo scrimp lb --docker 2>&1 || true)"
-  ! has_socket || fail "a refused --docker has granted the socket"
-  quietly as_admin host sudo scrimp backend --no-docker
 
   quietly on host scrimp config set lb --docker
   quietly on host systemctl reload scrimplb
@@ -165,5 +157,5 @@ check_withdrawal() {
   echo DOCKER_HOST=tcp://127.0.0.1:2375 >>"$work/host/root/etc/scrimplb/environment.lb"
   quietly on host systemctl reload scrimplb
   ! has_socket || fail "the load balancer has the socket although it uses a socket proxy"
-  say "only the flag or its key grants the socket, and only to one of the two services"
+  say "only the flag or its key grants the socket"
 }

@@ -4,8 +4,6 @@
 journal() { on "$1" journalctl --no-pager --output cat --unit "$2"; }
 journal_has() { [[ $(journal "$1" "$2") == *"$3"* ]]; }
 as_admin() { on "$1" runuser --user admin -- "${@:2}"; }
-local_backend() { on server cat /var/lib/scrimplb/local-backend; }
-is_not_served() { ! get --max-time 2 "$site:8500/"; }
 
 check_owners() {
   local user
@@ -18,14 +16,11 @@ check_closed_start() {
   local secret
   secret=$(on server grep -rhoE 'scrimp-secret-[[:alnum:]_-]+' /var/lib/scrimplb/credentials)
   same "files outside the load balancer's state that have the secret" "" \
-    "$(on server grep -rlsF -D skip "$secret" /etc/scrimplb /var/lib/scrimplb-backend /run \
-      "/proc/$(property scrimplb-backend MainPID)/environ" || true)"
-  same "processes that show an invitation" "" "$(on server pgrep -af scrimp-invite- || true)"
-  has "the members" invitation "$(on server scrimp members | grep -F "$(local_backend)")"
+    "$(on server grep -rlsF -D skip "$secret" /etc/scrimplb /var/lib/scrimplb-backend /run || true)"
   ! journal_has server scrimplb "cluster is open" || fail "the package starts an open cluster"
   as_admin server sudo scrimp doctor >/dev/null 2>&1 || true
   check_owners server
-  say "the cluster is closed, and the backend is invited without the secret"
+  say "the cluster is closed"
 }
 
 check_second_machine() {
@@ -49,6 +44,11 @@ check_second_machine() {
   same "owner of the application's file" scrimplb-backend "$(on second stat -c %U /etc/scrimplb/apps.d/shop.yaml)"
   same "the backend's unit" "enabled" "$(on second systemctl is-enabled scrimplb-backend)"
 
+  check_confinement second scrimplb-backend 000
+  same "processes that show an invitation" "" "$(on second pgrep -af scrimp-invite- || true)"
+  check_backend_upgrade
+  quietly on second systemctl disable --now scrimplb-backend
+
   # The load balancer of 'server' refuses it, because it is for a backend and used.
   ! as_admin second sudo scrimp lb --join "${line##* }" >"$work/refusal" 2>&1 || fail "an invitation works twice"
   has "a used invitation" "scrimp invite" "$(cat "$work/refusal")"
@@ -58,9 +58,8 @@ check_second_machine() {
   line=$(as_admin server sudo scrimp invite second-lb --role lb)
   # shellcheck disable=SC2086
   has "the pasted command" "has joined" "$(as_admin second $line 2>&1)"
-  await "the backend to leave apps.d to the new load balancer" on second test -e /run/scrimplb-backend.only-containers
   same "owner of the application's file" scrimplb "$(on second stat -c %U /etc/scrimplb/apps.d/shop.yaml)"
-  quietly on second systemctl restart scrimplb scrimplb-backend
+  quietly on second systemctl restart scrimplb
   await "the application that has moved to the load balancer" has_endpoint shop
   await "the application of the first machine at the second load balancer" prints Hello get http://203.0.113.6/
   check_owners second
@@ -70,72 +69,29 @@ check_second_machine() {
   say "a stranger is refused; a pasted invitation starts the unit of a backend, and of a load balancer"
 }
 
+check_backend_upgrade() {
+  local before file=$work/second/root/etc/scrimplb/scrimp.json
+  make_newer_package second
+  quietly on second apt-get install -y /home/admin/newer.deb
+  await "the new version of the backend" prints 9.9.9 versions second scrimplb-backend/admin-backend
+  await "an answer of the upgraded backend" has_endpoint shop
+
+  before=$(on second systemctl show --property MainPID scrimplb-backend)
+  sed -i 's/"backend-config":/"backend-confg":/' "$file"
+  has "an upgrade with a wrong configuration" "the upgraded backend is not running" \
+    "$(on second apt-get install -y --reinstall /home/admin/newer.deb 2>&1)"
+  same "the backend after this upgrade" "$before" "$(on second systemctl show --property MainPID scrimplb-backend)"
+  sed -i 's/"backend-confg":/"backend-config":/' "$file"
+}
+
 has_endpoint() { on server scrimp status | grep "$1" && prints Hello get --header "Host: $1.test" "$site/"; }
-
-# A compromised load balancer must not set variables of the backend's unit, which also runs commands as root.
-check_forged_invitation() {
-  local name
-  name=$(local_backend)
-  install -D /dev/stdin "$work/server/root/opt/forged/scrimp" <<'END'
-#!/bin/sh
-case $1 in
-  invite) printf '{"invitation": "%s"}\n' scrimp-invite-x LD_PRELOAD=/var/lib/scrimplb/evil.so ;;
-  revoke) ;;
-  *) exec /usr/bin/scrimp "$@" ;;
-esac
-END
-  has "a forged invitation" "invalid characters" \
-    "$(on server env PATH=/opt/forged:/usr/bin /usr/libexec/scrimplb/invite-backend fetch 2>&1 || true)"
-  quietly on server test ! -e /run/scrimplb-backend.invitation
-  on server rm -r /opt/forged
-  on server runuser --user scrimplb -- sh -c "echo $name >/var/lib/scrimplb/local-backend"
-}
-
-check_lost_state() {
-  local before
-  # The load balancer serves apps.d by itself, so only this application shows that the backend is in the cluster.
-  # It is a flag, because the state directory is deleted here.
-  printf '[Service]\nExecStart=\nExecStart=/usr/bin/scrimp backend --app beside=8081@8500\n' \
-    >"$work/server/root/home/admin/beside.conf"
-  on server install -D -m 644 /home/admin/beside.conf /run/systemd/system/scrimplb-backend.service.d/beside.conf
-  on server systemctl daemon-reload
-  before=$(local_backend)
-  on server systemctl stop scrimplb-backend
-  on server rm -r /var/lib/scrimplb-backend
-  check_forged_invitation
-  quietly on server systemctl start scrimplb-backend
-  await "an answer of a backend that has lost its state" prints Hello get "$site:8500/"
-  [[ $(on server scrimp members) != *"$before"* ]] || fail "the lost credential still counts"
-
-  before=$(local_backend)
-  quietly on server scrimp revoke "$before"
-  quietly on server systemctl restart scrimplb-backend
-  await "the refusal of a revoked backend" on server sh -c \
-    'journalctl _SYSTEMD_INVOCATION_ID="$(systemctl show --value --property InvocationID scrimplb-backend)" | grep "was revoked"'
-  on server runuser --user scrimplb-backend -- find /var/lib/scrimplb-backend -mindepth 1 -delete
-  ! on server systemctl restart scrimplb-backend 2>/dev/null || fail "a revoked backend has let itself in again"
-  is_not_served 2>/dev/null || fail "a revoked backend is served"
-
-  # As debian.md tells it.
-  on server rm /var/lib/scrimplb/local-backend
-  quietly on server systemctl restart scrimplb-backend
-  await "an answer of a backend that is invited again" prints Hello get "$site:8500/"
-
-  on server systemctl stop scrimplb
-  on server rm -r /var/lib/scrimplb
-  quietly on server systemctl start scrimplb
-  await "an answer at a load balancer that has lost its state" prints Hello get "$site:8500/"
-  on server rm -r /run/systemd/system/scrimplb-backend.service.d
-  on server systemctl daemon-reload
-  say "the backend returns if either role loses its state, but not by itself after it was revoked"
-}
 
 check_open_cluster() {
   rm "$(config environment)"
   quietly on server apt-get install -y "/home/admin/${deb##*/}"
   quietly on server sh -c 'printf "%s\n" SCRIMP_BIND_ADDRESS=127.0.0.1 SCRIMP_PROVIDER=manual \
     SCRIMP_PROVIDER_CONFIG_ADDRESSES=127.0.0.1 >/etc/scrimplb/environment'
-  quietly on server systemctl enable --now scrimplb scrimplb-backend
+  quietly on server systemctl enable --now scrimplb
   await "an answer of the open cluster" prints Hello get "$site/"
   await "the warning of an open cluster" journal_has server scrimplb "cluster is open"
   same "ports that others can reach" 80 "$(open_ports)"
@@ -143,8 +99,7 @@ check_open_cluster() {
   # As debian.md tells it.
   rm "$(config environment)"
   quietly on server sh -c 'umask 077; echo "SCRIMP_CLUSTER_SECRET=$(scrimp secret)" >>/etc/scrimplb/environment.lb'
-  quietly on server systemctl restart scrimplb scrimplb-backend
-  await "the invited backend" on server sh -c 'scrimp members | grep " up .*invitation"'
+  quietly on server systemctl restart scrimplb
   await "an answer of the closed cluster" prints Hello get "$site/"
   has "a token" scrimp-token- "$(as_admin server sudo scrimp token create 2>&1)"
   say "an open cluster on loopback warns, and can be closed"

@@ -19,8 +19,7 @@ check_package() {
   check_upgrade
   check_crash_and_stop
   check_second_machine
-  check_lost_state
-  check_one_service
+  check_flags
   check_failed_start
   check_applications_directory
   check_restore
@@ -88,27 +87,29 @@ check_start() {
   echo '{ "name": "hello", "application-port": 8081 }' >"$(config apps.d/hello.scrimp.json)"
   ! on server systemctl enable --now scrimplb-backend 2>/dev/null || fail "a backend starts without a cluster"
   await "advice for a backend without a cluster" journal_has server scrimplb-backend "scrimp invite"
+  quietly on server systemctl disable --now scrimplb-backend
   quietly on server systemctl enable --now scrimplb
   await "an answer at port 80" prints Hello get "$site/"
   await "a healthy load balancer" on server scrimp healthcheck
-  # The load balancer answers without it.
-  await "the backend" on server scrimp healthcheck --admin-address 127.0.0.1:9495
-  has "variables of the backend" ONLY_CONTAINERS=true "$(on server cat "/proc/$(property scrimplb-backend MainPID)/environ" | tr '\0' ' ')"
   same "owner of apps.d" scrimplb "$(on server stat -c %U /etc/scrimplb/apps.d)"
 
-  local unit pid status
   # 400 is CAP_NET_BIND_SERVICE.
-  for unit in scrimplb:400 scrimplb-backend:000; do
-    pid=$(property "${unit%:*}" MainPID)
-    same "user of ${unit%:*}" "${unit%:*}" "$(on server ps -o user:32= -p "$pid")"
-    status=$(on server cat "/proc/$pid/status" | tr '\t' ' ')
-    has "capabilities of ${unit%:*}" "CapBnd: 0000000000000${unit#*:}" "$status"
-    has "privileges of ${unit%:*}" "NoNewPrivs: 1" "$status"
-    has "file system of ${unit%:*}" "ro," "$(on server findmnt --task "$pid" --noheadings --output VFS-OPTIONS /)"
-    has "archive of classes of ${unit%:*}" /var/cache/scrimplb/classes- "$(on server cat "/proc/$pid/maps")"
-  done
-  same "ports that others can reach" "80 9999 10000" "$(open_ports)"
-  say "both roles run under their units, not as root, also if the load balancer comes later"
+  check_confinement server scrimplb 400
+  same "ports that others can reach" "80 9999" "$(open_ports)"
+  has "a second service" "needs only one" "$(as_admin server sudo scrimp backend --docker 2>&1 || true)"
+  say "the load balancer runs under its unit, not as root, and no backend is set up beside it"
+}
+
+# check_confinement MACHINE UNIT CAPABILITIES
+check_confinement() {
+  local pid status
+  pid=$(on "$1" systemctl show --value --property MainPID "$2")
+  same "user of $2" "$2" "$(on "$1" ps -o user:32= -p "$pid")"
+  status=$(on "$1" cat "/proc/$pid/status" | tr '\t' ' ')
+  has "capabilities of $2" "CapBnd: 0000000000000$3" "$status"
+  has "privileges of $2" "NoNewPrivs: 1" "$status"
+  has "file system of $2" "ro," "$(on "$1" findmnt --task "$pid" --noheadings --output VFS-OPTIONS /)"
+  has "archive of classes of $2" /var/cache/scrimplb/classes- "$(on "$1" cat "/proc/$pid/maps")"
 }
 
 open_ports() { on server ss -Hltun | awk '$5 !~ /127\.0\.0\.1/ { sub(/.*:/, "", $5); print $5 }' | sort -nu | xargs; }
@@ -116,11 +117,10 @@ open_ports() { on server ss -Hltun | awk '$5 !~ /127\.0\.0\.1/ { sub(/.*:/, "", 
 status_at() { on server curl --silent --output /dev/null --write-out '%{http_code}' "${@:2}" "http://127.0.0.1:$1/api/v1/status"; }
 
 check_admin_address() {
-  local state=/var/lib/scrimplb/admin-lb backend=/var/lib/scrimplb-backend/admin-backend
-  same "the admin addresses without a token" "401 401" "$(status_at 9494) $(status_at 9495)"
+  local state=/var/lib/scrimplb/admin-lb
+  same "the admin address without a token" 401 "$(status_at 9494)"
   same "the admin address with its token" 200 "$(status_at 9494 --oauth2-bearer "$(on server cat $state/token)")"
   has "sudo scrimp console" "http://127.0.0.1:9494/#/login/" "$(as_admin server sudo scrimp console 2>&1)"
-  same "the admin address with the backend's token" 401 "$(status_at 9494 --oauth2-bearer "$(on server cat $backend/token)")"
   has "sudo scrimp status" hello "$(on server runuser --user admin -- sudo scrimp status)"
   has "sudo scrimp drain" "in service again" "$(on server runuser --user admin -- sudo scrimp drain --undo)"
   has "scrimp status without sudo" "with sudo" "$(on server runuser --user admin -- scrimp status 2>&1 || true)"
@@ -128,7 +128,7 @@ check_admin_address() {
     || fail "the backend reads the state of the load balancer"
   ! on server runuser --user scrimplb-backend -- curl --silent --unix-socket $state/socket http://localhost/healthz \
     || fail "the backend reaches the socket of the load balancer"
-  say "the admin addresses need a token, root needs none, and the backend gets nothing of the load balancer"
+  say "the admin address needs a token, root needs none, and the backend gets nothing of the load balancer"
 }
 
 # Starts a download that lasts until end_download.
@@ -184,7 +184,7 @@ make_newer_package() {
 }
 
 versions() {
-  on server curl --silent --fail --unix-socket "/var/lib/$1/socket" http://localhost/api/v1/status | python3 -c 'import json, sys; print(json.load(sys.stdin)["version"])'
+  on "$1" curl --silent --fail --unix-socket "/var/lib/$2/socket" http://localhost/api/v1/status | python3 -c 'import json, sys; print(json.load(sys.stdin)["version"])'
 }
 
 check_upgrade() {
@@ -201,19 +201,16 @@ check_upgrade() {
   output=$(on server apt-get install -y /home/admin/newer.deb 2>&1) || fail "the upgrade: $output"
   [[ $output != *$'\n'scrimp* ]] || fail "the upgrade complains: $output"
   await_end_of "$before"
-  await "the new version of the load balancer" prints 9.9.9 versions scrimplb/admin-lb
-  await "the new version of the backend" prints 9.9.9 versions scrimplb-backend/admin-backend
-  await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495
-  end_load "an upgrade of both roles"
+  await "the new version of the load balancer" prints 9.9.9 versions server scrimplb/admin-lb
+  end_load "an upgrade"
   same "restarts of the load balancer" "active 0" "$(property scrimplb ActiveState) $(property scrimplb NRestarts)"
   same "the edited file after the upgrade" "$edited" "$(cat "$(config scrimp.json)")"
 
-  before=$(property scrimplb MainPID; property scrimplb-backend MainPID)
+  before=$(property scrimplb MainPID)
   break_configuration
   output=$(on server apt-get install -y --reinstall /home/admin/newer.deb 2>&1) || fail "the second upgrade: $output"
   has "an upgrade with a wrong configuration" "the load balancer is still running the old version" "$output"
-  has "an upgrade with a wrong configuration" "the upgraded backend is not running" "$output"
-  same "the processes after this upgrade" "$before" "$(property scrimplb MainPID; property scrimplb-backend MainPID)"
+  same "the processes after this upgrade" "$before" "$(property scrimplb MainPID)"
   same "the answer after this upgrade" Hello "$(get "$site/")"
   echo "$edited" >"$(config scrimp.json)"
   say "an upgrade keeps the edited file; if that is wrong, the old processes go on"
@@ -240,21 +237,19 @@ check_crash_and_stop() {
   echo JAVA_OPTS=-Dio.netty.transport.noNative=true >"$(config environment)"
   shut_down server
   boot server
-  await "both units after a reboot" prints "active active" eval 'on server systemctl is-active scrimplb scrimplb-backend | xargs'
+  await "the unit after a reboot" prints active property scrimplb ActiveState
   await "an answer after a reboot" prints Hello get "$site/"
-  say "both roles start with the machine, also without the native libraries"
+  say "it starts with the machine, also without the native libraries"
 }
 
-check_one_service() {
+check_flags() {
   # The running process has no native libraries, so it cannot be replaced.
   : >"$(config environment)"
   has "sudo scrimp lb without the native libraries" "Restarting the service" \
     "$(as_admin server sudo scrimp lb --no-docker --app old=8081@8700 2>&1)"
   await "the application of the flag" prints Hello get "$site:8700/"
-  await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495
 
   start_load internet "$site/"
-  quietly on server systemctl disable --now scrimplb-backend
   has "sudo scrimp add" "is served at" "$(as_admin server sudo scrimp add more=8081@8600)"
   # It reloads the unit.
   quietly as_admin server sudo scrimp lb --no-docker --app flag=8081@8701
@@ -263,7 +258,7 @@ check_one_service() {
   has "sudo scrimp remove for a flag" removed "$(as_admin server sudo scrimp remove flag)"
   same "an added application after a reload" Hello "$(get "$site:8600/")"
   has "sudo scrimp remove" removed "$(as_admin server sudo scrimp remove more)"
-  end_load "the change from two services to one"
+  end_load "changes of applications"
   check_owners server
   say "the load balancer alone serves apps.d and added applications"
 }
@@ -299,17 +294,14 @@ check_applications_directory() {
 }
 
 check_restore() {
-  # This machine has no engine, and the backend waits for one.
-  has "sudo scrimp backend --docker" "The service scrimplb-backend is running" "$(as_admin server sudo scrimp backend --docker 2>&1)"
   quietly on server scrimp backup /home/admin/backup.zip
-  on server systemctl stop scrimplb-backend scrimplb
+  on server systemctl stop scrimplb
   on server find /var/lib/scrimplb /var/lib/scrimplb-backend /etc/scrimplb -mindepth 1 -delete
   quietly on server scrimp restore /home/admin/backup.zip
   check_owners server
-  quietly on server systemctl start scrimplb scrimplb-backend
+  quietly on server systemctl start scrimplb
   await "the application of the flag after a restoration" prints Hello get "$site:8700/"
-  await "the backend after a restoration" on server scrimp healthcheck --admin-address 127.0.0.1:9495
-  say "'sudo scrimp backend --docker' starts its unit, and a backup brings back both roles with their settings"
+  say "a backup brings back the load balancer with its settings"
 }
 
 # Files with our name or of our user. Whatever else is new belongs to Java.

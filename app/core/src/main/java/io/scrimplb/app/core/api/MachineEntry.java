@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.membership.wire.ClaimsJson;
 import java.time.Instant;
@@ -10,7 +9,6 @@ import java.util.Optional;
 /**
  * A machine in the output of {@code /api/v1/machines} and {@code scrimp members}.
  *
- * @param label the display name
  * @param id the credential ID, used to revoke access; empty if unknown
  * @param state {@link #UP}, {@link #OLD_SECRET} or {@link #AWAY}
  * @param service the service state set by an operator
@@ -19,7 +17,6 @@ import java.util.Optional;
  */
 public record MachineEntry(
         String name,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String label,
         String role,
         String id,
         String joinedBy,

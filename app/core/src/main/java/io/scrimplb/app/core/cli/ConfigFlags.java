@@ -28,7 +28,6 @@ public final class ConfigFlags {
     private @Nullable OptionSpec tunnel;
     private @Nullable OptionSpec docker;
     private @Nullable OptionSpec noDocker;
-    private @Nullable OptionSpec onlyContainers;
     private @Nullable OptionSpec acme;
 
     /** Adds {@code --config} to a command. */
@@ -125,15 +124,6 @@ public final class ConfigFlags {
         return this;
     }
 
-    /** Adds {@code --only-containers}. */
-    public ConfigFlags withOnlyContainers() {
-        onlyContainers = OptionSpec.builder("--only-containers")
-                .description("Does not read application files, because the local load balancer reads them")
-                .build();
-        command.addOption(onlyContainers);
-        return this;
-    }
-
     /** Adds {@code --admin-address} to a command that starts a process. */
     public ConfigFlags withAdminAddress() {
         return withAdminAddress("Address for health, metrics and status, or 'off'");
@@ -174,7 +164,6 @@ public final class ConfigFlags {
                                 CommandSpecs.value(adminAddress),
                                 CommandSpecs.value(tunnel))
                         .withDocker(dockerValue())
-                        .withOnlyContainers(isGiven(onlyContainers))
                         .withAcme(CommandSpecs.value(acme)));
     }
 

@@ -46,7 +46,7 @@ public final class BrokenLinks implements Supplier<List<Problem>> {
     }
 
     private static String describe(Member member) {
-        return (member.role() == Role.LOAD_BALANCER ? "load balancer " : "backend ")
-                + ClusterIdentity.displayName(member.name()) + " at " + AddressText.of(member.address());
+        return (member.role() == Role.LOAD_BALANCER ? "load balancer " : "backend ") + member.name() + " at "
+                + AddressText.of(member.address());
     }
 }

@@ -165,24 +165,6 @@ public final class ClusterIdentity {
         return saved.name().isEmpty() ? ClusterSetup.hostName() : saved.name();
     }
 
-    /**
-     * Returns whether a member's name suggests that it runs on the given host. For the host {@code web1}, this matches
-     * {@code web1} and names like {@code web1-backend-3fa9}, which the {@code invite-backend} script generates. A name
-     * is no proof, so callers must also compare addresses.
-     */
-    public static boolean isNamedAfter(String member, String host) {
-        String shortName = host.split("\\.", 2)[0];
-        String prefix = shortName.substring(0, Math.min(shortName.length(), 40)) + "-backend-";
-        return member.equals(host)
-                || (member.startsWith(prefix)
-                        && member.substring(prefix.length()).matches("[0-9a-f]{4}"));
-    }
-
-    /** Returns a member's name without the suffix that {@code invite-backend} adds. The result is only for display. */
-    public static String displayName(String member) {
-        return member.contains("-backend-") ? member.replaceFirst("(?<=.)-backend-[0-9a-f]{4}$", "") : member;
-    }
-
     /** Returns the ID that is used to revoke this load balancer. On a backend, returns an empty string. */
     public String machineId() {
         return saved.key().map(MachineKey::id).orElse("");

@@ -4,18 +4,13 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
-import io.scrimplb.app.model.schema.ConfigNode.Scalar;
-import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -84,47 +79,7 @@ public final class ConfigLoader {
         tree = LayerMerge.merge(
                 schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
         tree = request.overrides().over(schema, request.role(), tree);
-        if (request.role().equals(Optional.of(Role.BACKEND))) {
-            tree = withoutSourcesOfLoadBalancer(tree);
-        }
         return read(request, file, tree, substitution, problems);
-    }
-
-    /**
-     * Makes a backend ignore the applications in its configuration file if {@code only-containers} is set. A load
-     * balancer can then use the same file without each application being served twice.
-     *
-     * <p>Call this before validation, because the ignored applications may refer to files that the backend cannot read.
-     */
-    private static Mapping withoutSourcesOfLoadBalancer(Mapping tree) {
-        Mapping backend = tree.find(ScrimpSchema.BACKEND_CONFIG, Mapping.class).orElse(null);
-        if (backend == null
-                || !backend.find(ScrimpSchema.ONLY_CONTAINERS, Scalar.class)
-                        .filter(ConfigLoader::isTrue)
-                        .isPresent()) {
-            return tree;
-        }
-        List<ConfigNode> ofFlags = backend.find(ScrimpSchema.APPLICATIONS, Sequence.class).stream()
-                .flatMap(applications -> applications.elements().stream())
-                .filter(application -> application.origin() instanceof ValueOrigin.Flag)
-                .toList();
-        Mapping own = backend.without(ScrimpSchema.APPLICATION_CONFIG_DIR.name());
-        own = with(own, ScrimpSchema.APPLICATIONS.name(), new Sequence(backend.origin(), ofFlags));
-        return with(tree, ScrimpSchema.BACKEND_CONFIG.name(), own);
-    }
-
-    private static boolean isTrue(Scalar value) {
-        try {
-            return ScalarTypes.BOOLEAN.parse(value.text());
-        } catch (BadValueException reportedLater) {
-            return false;
-        }
-    }
-
-    private static Mapping with(Mapping mapping, String key, ConfigNode value) {
-        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
-        entries.put(key, new ConfigNode.Entry(value.origin(), value));
-        return new Mapping(mapping.origin(), entries);
     }
 
     /**

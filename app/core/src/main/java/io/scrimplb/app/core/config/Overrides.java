@@ -27,7 +27,6 @@ import java.util.Optional;
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  * @param docker the value of {@code --docker}, or {@link #NO_DOCKER}
- * @param onlyContainers whether {@code --only-containers} was given
  * @param acme the contact email for automatic certificates. Giving an email implies accepting the CA's terms
  * @param onlyOrchestrator whether to run only as an orchestrator, without serving clients
  */
@@ -37,7 +36,6 @@ public record Overrides(
         Optional<String> adminAddress,
         Optional<String> tunnel,
         Optional<String> docker,
-        boolean onlyContainers,
         Optional<String> acme,
         boolean onlyOrchestrator) {
     /** No flags. */
@@ -62,27 +60,22 @@ public record Overrides(
             List<ApplicationFlag> applications,
             Optional<String> adminAddress,
             Optional<String> tunnel) {
-        this(join, applications, adminAddress, tunnel, Optional.empty(), false, Optional.empty(), false);
+        this(join, applications, adminAddress, tunnel, Optional.empty(), Optional.empty(), false);
     }
 
     /** Returns a copy for the {@code orchestrator} command. */
     public Overrides forOrchestrator() {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, Optional.empty(), true);
+        return new Overrides(join, applications, adminAddress, tunnel, docker, Optional.empty(), true);
     }
 
     /** Returns a copy with the given value of {@code --acme}. */
     public Overrides withAcme(Optional<String> email) {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, onlyContainers, email, onlyOrchestrator);
+        return new Overrides(join, applications, adminAddress, tunnel, docker, email, onlyOrchestrator);
     }
 
     /** Returns a copy with the given value of {@code --docker}. */
     public Overrides withDocker(Optional<String> labels) {
-        return new Overrides(join, applications, adminAddress, tunnel, labels, onlyContainers, acme, onlyOrchestrator);
-    }
-
-    /** Returns a copy with {@code --only-containers} set or cleared. */
-    public Overrides withOnlyContainers(boolean only) {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, only, acme, onlyOrchestrator);
+        return new Overrides(join, applications, adminAddress, tunnel, labels, acme, onlyOrchestrator);
     }
 
     /**
@@ -161,10 +154,6 @@ public record Overrides(
             backend.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
         }
         tunnel.ifPresent(mode -> backend.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
-        if (onlyContainers) {
-            backend.put(
-                    ScrimpSchema.ONLY_CONTAINERS.name(), Scalar.of(new ValueOrigin.Flag("--only-containers"), "true"));
-        }
         if (!backend.isEmpty()) {
             values.put(ScrimpSchema.BACKEND_CONFIG.name(), Mapping.of(applications.isEmpty() ? TUNNEL : APP, backend));
         }

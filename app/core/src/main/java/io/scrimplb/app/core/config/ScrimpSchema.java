@@ -161,14 +161,6 @@ public final class ScrimpSchema {
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
             "Applications on this machine. Run 'scrimp reload' to apply changes.");
-    static final Key<Boolean> ONLY_CONTAINERS = Key.of(
-                    "only-containers",
-                    ScalarTypes.BOOLEAN,
-                    "Makes a backend ignore the keys 'application-config-dir' and 'applications'. Set it"
-                            + " if a load balancer on the same machine already serves those applications. The"
-                            + " backend still announces its containers and the applications given to it with --app"
-                            + " or 'scrimp add'. Load balancers ignore this key.")
-            .defaultsTo("false");
     static final Key<Duration> BACKEND_DRAIN = Key.of(
                     "drain",
                     TimeoutSchema.TIMEOUT,
@@ -222,7 +214,7 @@ public final class ScrimpSchema {
     static ObjectType backendWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(APPLICATION_CONFIG_DIR, ALLOWED_DIRS, SleepSchema.ALLOWED_UNITS));
         keys.addAll(sections);
-        keys.addAll(List.of(ONLY_CONTAINERS, TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
+        keys.addAll(List.of(TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
         return new ObjectType(true, keys);
     }
 

@@ -5,7 +5,6 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Answers {@code scrimp config show --query NAME} for the scripts in {@code app/dist/systemd}. Each answer is a single
@@ -16,9 +15,6 @@ record PackageQuery(LoadedConfig config) {
         return switch (name) {
             case "lb-engine" -> engine("load-balancer-config");
             case "backend-engine" -> engine("backend-config");
-            case "has-cluster-settings" ->
-                String.valueOf(Stream.of("provider", "cluster-secret", "join-token", "invitation")
-                        .anyMatch(config::isSet));
             default -> throw new CommandFailure(ExitCode.USAGE, "unknown query: " + name);
         };
     }

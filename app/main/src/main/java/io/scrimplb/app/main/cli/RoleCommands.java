@@ -72,7 +72,6 @@ record RoleCommands(CommandContext context) {
                 .withApplications()
                 .withDocker()
                 .withNoDocker()
-                .withOnlyContainers()
                 .withTunnel()
                 .withAdminAddress();
         return CommandSpecs.runs(spec, () -> {

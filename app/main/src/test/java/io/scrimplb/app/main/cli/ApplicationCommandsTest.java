@@ -24,8 +24,6 @@ import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.balancer.ListenDefaults;
-import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -773,19 +771,6 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void aBackendWithOnlyContainersLeavesTheFilesToTheLoadBalancer() throws Exception {
-        Files.writeString(
-                apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
-
-        backend("only-containers: true, application-config-dir: " + apps + ", applications: [{name: wiki, port: 1}]");
-
-        await().until(() -> balancer.status().registry().members().size() == 2
-                && balancer.status().settled()
-                && offeringWiki().contains(Role.LOAD_BALANCER));
-        assertThat(offeringWiki()).containsExactly(Role.LOAD_BALANCER);
-    }
-
-    @Test
     void anApplicationThatBothRolesReadIsServedWithAndWithoutTheBackend() throws Exception {
         Files.writeString(
                 apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
@@ -820,17 +805,6 @@ class ApplicationCommandsTest {
 
         assertThat(load(file, Role.LOAD_BALANCER).applicationDirectory(Optional.empty()))
                 .isPresent();
-    }
-
-    private List<Role> offeringWiki() {
-        RegistryStatus status = balancer.status().registry();
-        return status.applications().stream()
-                .filter(application -> application.name().equals("wiki"))
-                .flatMap(application -> application.endpoints().stream())
-                .flatMap(endpoint -> status.members().stream()
-                        .filter(member -> member.handle().equals(endpoint.member())))
-                .map(MemberStatus::role)
-                .toList();
     }
 
     private LoadedConfig load(Path from, Role role) throws ConfigException {

@@ -33,8 +33,6 @@ class ConfigSetCommandTest {
             {load-balancer-config: {docker: true}}                        | backend-engine       | off
             {backend-config: {docker: {socket: "unix:/run/a b.sock"}}}    | backend-engine       | unix:/run/a b.sock
             {backend-config: {docker: {enabled: false, socket: /a.sock}}} | backend-engine       | off
-            {}                                                            | has-cluster-settings | false
-            {provider: manual, provider-config: {addresses: [10.0.0.1]}}  | has-cluster-settings | true
             """)
     void answersThePackageScriptsWithASingleValue(String text, String query, String answer) throws IOException {
         write("scrimp.yaml", text);

@@ -35,6 +35,7 @@ public final class Suggestion {
         addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
         tenant-maximum: remove it; to change an application's timeouts, set "timeouts" in the document applications/NAME
             owner: remove it; an application keeps its name on every backend, and 'scrimp invite --domains' limits a backend
+            only-containers: remove it, and let the load balancer watch the containers with 'scrimp lb --docker'
             voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
         """;
 

@@ -2,7 +2,6 @@ package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -37,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * The API resource that lists the cluster's machines with their credentials, connection paths and state. Thread-safe.
@@ -116,8 +114,6 @@ public final class MachineResource implements Feature, MembershipEvents {
         Map<String, String> balancersByBackend = balancersByBackend(status.members());
         List<MachineEntry> machines = new ArrayList<>();
         List<MemberListing> listings = access.directory().members();
-        Map<String, Long> namesakes = listings.stream()
-                .collect(Collectors.groupingBy(MachineResource::roleAndDisplayName, Collectors.counting()));
         for (MemberListing listing : listings) {
             Optional<MemberStatus> member = listing.present().map(present -> members.get(present.id()));
             String host = member.map(MemberStatus::host).orElse(listing.name());
@@ -128,11 +124,8 @@ public final class MachineResource implements Feature, MembershipEvents {
             // The console normally shows one row per machine. A process gets a separate row if it needs its own Revoke
             // button (if limited) or a warning about an outdated secret.
             boolean needsOwnRow = !listing.claims().allowsAllRoutes() || !listing.hasPresentSecret();
-            // Show the full name if the short one is ambiguous.
-            boolean needsFullName = namesakes.getOrDefault(roleAndDisplayName(listing), 0L) > 1;
             machines.add(new MachineEntry(
                     listing.name(),
-                    needsFullName ? listing.name() : ClusterIdentity.displayName(listing.name()),
                     listing.role(),
                     listing.credential(),
                     listing.joinedBy(),
@@ -149,10 +142,6 @@ public final class MachineResource implements Feature, MembershipEvents {
                     Optional.ofNullable(away ? departures.get(host) : null)));
         }
         return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
-    }
-
-    private static String roleAndDisplayName(MemberListing listing) {
-        return listing.role() + ' ' + ClusterIdentity.displayName(listing.name());
     }
 
     /**

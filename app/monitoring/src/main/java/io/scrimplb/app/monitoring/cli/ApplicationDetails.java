@@ -9,7 +9,6 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
@@ -117,7 +116,7 @@ final class ApplicationDetails {
             String version = Objects.requireNonNullElse(endpoint.version(), "");
             table.row(
                     endpoint.displayName(),
-                    endpoint.machine().isEmpty() ? endpoint.member() : ClusterIdentity.displayName(endpoint.machine()),
+                    endpoint.machine().isEmpty() ? endpoint.member() : endpoint.machine(),
                     version.isEmpty() ? "-" : version,
                     FigureText.rate(endpoint.figures().requestsPerSecond()),
                     FigureText.rate(endpoint.figures().errorsPerSecond()),

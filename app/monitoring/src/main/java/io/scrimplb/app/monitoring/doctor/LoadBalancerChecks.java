@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
@@ -131,7 +130,7 @@ public record LoadBalancerChecks(
         return addresses <= 1
                 && members.stream()
                         .anyMatch(host -> members.stream()
-                                .allMatch(member -> ClusterIdentity.isNamedAfter(member.name(), host.name())));
+                                .allMatch(member -> member.name().equals(host.name())));
     }
 
     private List<Problem> alerts() {

@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
@@ -69,7 +69,7 @@ final class ApplicationAccess {
                 row,
                 "machines",
                 application.endpoints().stream()
-                        .map(endpoint -> ClusterIdentity.displayName(endpoint.machine()))
+                        .map(EndpointStatus::machine)
                         .filter(name -> !name.isEmpty())
                         .distinct()
                         .limit(MAX_MACHINES));

@@ -1,7 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.core.admin.ApiToken;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
@@ -52,8 +51,7 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
         return switch (key.kind()) {
             case "applications", "static-backends" ->
                 new ClusterEvent.Target(key.toString(), key.name(), key.name(), "");
-            case "members" ->
-                new ClusterEvent.Target(key.toString(), ClusterIdentity.displayName(key.name()), "", key.name());
+            case "members" -> new ClusterEvent.Target(key.toString(), key.name(), "", key.name());
             default -> ClusterEvent.Target.named(key.toString());
         };
     }

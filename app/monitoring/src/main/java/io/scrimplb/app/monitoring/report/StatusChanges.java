@@ -1,7 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -186,7 +185,7 @@ final class StatusChanges {
     }
 
     private static String place(EndpointStatus endpoint) {
-        return endpoint.machine().isEmpty() ? endpoint.member() : ClusterIdentity.displayName(endpoint.machine());
+        return endpoint.machine().isEmpty() ? endpoint.member() : endpoint.machine();
     }
 
     private static String name(EndpointStatus endpoint) {

@@ -62,16 +62,16 @@ export function drainMachine(machine, problems) {
   const troubled = (machine.applications ?? []).filter(name => problems.some(({ subject }) => subject.kind === 'application' && subject.name === name));
   change({
     ...outOfService,
-    title: `Take ${machine.label} out of service?`,
+    title: `Take ${machine.name} out of service?`,
     text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
-    step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.label}` }),
+    step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.name}` }),
   });
 }
 
 export function enableMachine(machine) {
   change({
-    title: `Put ${machine.label} back into service?`, action: 'Put back',
-    step: () => ({ document: `members/${machine.host}`, method: 'DELETE', comment: `Put ${machine.label} back` }),
+    title: `Put ${machine.name} back into service?`, action: 'Put back',
+    step: () => ({ document: `members/${machine.host}`, method: 'DELETE', comment: `Put ${machine.name} back` }),
   });
 }
 
@@ -149,9 +149,9 @@ export function renew({ name, problem, 'not-after': end }) {
 }
 
 /** @param text what follows from it */
-export function revoke({ id, name, label = name }, text) {
+export function revoke({ id, name }, text) {
   ask({
-    title: `Revoke ${label || id}?`, text: `${text} You cannot undo this.`, action: 'Revoke', danger: true,
+    title: `Revoke ${name || id}?`, text: `${text} You cannot undo this.`, action: 'Revoke', danger: true,
     act: async () => {
       const answer = await send('POST', 'revocations', { name: id || name });
       return `Revoked ${answer.revoked}${answer.rotated ? ' and changed the secret of the cluster' : ''}: ${answer.message}`;

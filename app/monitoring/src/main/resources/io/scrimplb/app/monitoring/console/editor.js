@@ -100,7 +100,7 @@ function Place({ values, field, machines }) {
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
-    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.label).join(', ')],
+    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.name).join(', ')],
     ['address', 'An address', 'Any host and port'],
     ['redirect', 'A redirect', 'To another address'],
   ].filter(Boolean);
@@ -283,7 +283,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
     <${Card} id="paste" title="On the machine of ${name}">
       ${invitation ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
-        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.label} has joined`} />`
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}

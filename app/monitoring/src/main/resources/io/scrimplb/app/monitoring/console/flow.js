@@ -55,11 +55,11 @@ export function FlowCard() {
         <div class="entry">
           <span class="dim">Clients</span>
           ${machines.filter(isBalancer).slice(0, MOST).map(machine => html`
-            <div class="node"><strong><${Mark} state=${machineMark(machine)} />${machine.label}</strong><small>load balancer</small></div>`)}
+            <div class="node"><strong><${Mark} state=${machineMark(machine)} />${machine.name}</strong><small>load balancer</small></div>`)}
         </div>
         <ul>
           ${hosts.slice(0, MOST).map(machine => html`
-            <${Branch} name=${machine.label} mark=${machineMark(machine)} way=${machine.state === 'away' ? 'away' : machine.path}
+            <${Branch} name=${machine.name} mark=${machineMark(machine)} way=${machine.state === 'away' ? 'away' : machine.path}
               more=${machine['application-count'] - (machine.applications?.length ?? 0)}
               ...${branch(endpoint => endpoint.machine && [machine.name, machine.backend].includes(endpoint.machine), machine.applications ?? [])} />`)}
           ${elsewhere.length > 0 && html`<${Branch} name="Other addresses" mark="ok" way="direct" ...${branch(endpoint => !endpoint.machine, elsewhere)} />`}

@@ -69,7 +69,7 @@ function AddMachine({ machines }) {
     <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
       ${refusal ? html`<p>${refusal}</p>` : invitation ? html`
         <${Invitation} ...${invitation} role=${values.role} />
-        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.label} has joined`} />` : html`
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />` : html`
         <form onSubmit=${invite}>
           <div class="row">
             <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
@@ -98,11 +98,11 @@ export function MachinesPage({ route }) {
   const resource = useResource('machines', adding ? 2000 : 10000, site.changed), machines = resource.data?.machines;
   const buttons = one => html`
     ${one.host && (isOut(one) || one['application-count'] > 0) && html`
-      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.label}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
+      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
         ${isOut(one) ? 'Put back…' : 'Drain…'}
       </button>`}
     ${one.id && !one.self && html`
-      <button type="button" aria-label="Revoke ${one.label}"
+      <button type="button" aria-label="Revoke ${one.name}"
         onClick=${() => revoke(one, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${one['application-count']
     ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.` : ''}`)}>Revoke…</button>`}`;
   return html`
@@ -110,7 +110,7 @@ export function MachinesPage({ route }) {
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
         ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
-    ['Machine', one => named(machineMark(one), one.label, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
+    ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
     ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
     ['Applications', applicationsOf],
     ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],

@@ -131,7 +131,7 @@ class StatusSummaryTest {
         MemberStatus beside = new MemberStatus(
                 "b",
                 "b",
-                "vps-backend-3c4b",
+                "vps",
                 Role.BACKEND,
                 AddressText.parse("10.0.0.1:10000"),
                 MemberStatus.Condition.CONFIRMED,
@@ -279,8 +279,8 @@ class StatusSummaryTest {
     void machinesAreShownByTheirNamesUnlessThatIsAmbiguous() {
         MemberStatus backend = new MemberStatus(
                 "a",
-                "vps-backend-471e-4b138b3e",
-                "vps-backend-471e",
+                "vps-4b138b3e",
+                "vps",
                 Role.BACKEND,
                 AddressText.parse("10.0.0.1:10000"),
                 MemberStatus.Condition.AWAY,

@@ -114,7 +114,7 @@ class DoctorTest {
     @Test
     void aLoadBalancerAndTheBackendOnItsMachineAreNotCalledACluster() {
         Member balancer = new Member("a", "vps", Role.LOAD_BALANCER, new InetSocketAddress("10.0.0.1", 9999));
-        Member beside = new Member("b", "vps-backend-471e", Role.BACKEND, new InetSocketAddress("127.0.0.1", 10_000));
+        Member beside = new Member("b", "vps", Role.BACKEND, new InetSocketAddress("127.0.0.1", 10_000));
         Member namesake = new Member("c", "vps", Role.BACKEND, new InetSocketAddress("10.0.0.2", 10_000));
 
         assertThat(LoadBalancerChecks.machines(List.of(balancer, beside)).code())

@@ -179,8 +179,8 @@ final class StatusChangesTest {
     void theLabelsOfEventsHaveNoInternalNames() {
         var backend = new MemberStatus(
                 "a",
-                "vps-backend-471e-4b138b3e",
-                "vps-backend-471e",
+                "vps-4b138b3e",
+                "vps",
                 Role.BACKEND,
                 AddressText.parse("127.0.0.1:10000"),
                 MemberStatus.Condition.CONFIRMED,
@@ -188,7 +188,7 @@ final class StatusChangesTest {
                 null);
         Problem file = TestProblems.of(Subject.APPLICATION_FILE, "is broken").withMachine("vps");
 
-        assertThat(ClusterEvent.Target.of(backend).label()).isEqualTo("The backend on vps");
+        assertThat(ClusterEvent.Target.of(backend).label()).isEqualTo("vps");
         assertThat(ClusterEvent.Target.of(file).label()).isEqualTo("vps has a problem");
     }
 }

@@ -424,16 +424,16 @@ final class ProblemMonitorTest {
     void theInternalNameOfABackendIsReplacedByThatOfItsMachine() {
         members.add(new MemberStatus(
                 "a",
-                "vps-backend-471e-4b138b3e",
-                "vps-backend-471e",
+                "vps-4b138b3e",
+                "vps",
                 Role.BACKEND,
                 AddressText.parse("127.0.0.1:10000"),
                 MemberStatus.Condition.SUSPECTED,
                 false,
                 Claims.UNLIMITED));
-        listed.add(TestProblems.of(Subject.application("git"), "vps-backend-471e-4b138b3e"));
+        listed.add(TestProblems.of(Subject.application("git"), "vps-4b138b3e"));
 
-        listed.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about("vps-backend-471e"));
+        listed.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about("vps"));
 
         assertThat(sentences())
                 .hasSize(3)
@@ -462,9 +462,9 @@ final class ProblemMonitorTest {
 
     @Test
     void theHintForAnAbsentBackendOmitsItsGeneratedName() {
-        var origin = new EndpointStatus.Origin("vps-backend-471e", "", "");
+        var origin = new EndpointStatus.Origin("vps", "", "");
         var endpoint = new EndpointStatus(
-                "vps-backend-471e-4b138b3e",
+                "vps-4b138b3e",
                 "127.0.0.1:3000",
                 100,
                 null,
@@ -479,7 +479,7 @@ final class ProblemMonitorTest {
         assertThat(sentences()).isEmpty();
 
         applications.set(0, git.with(List.of()));
-        absent.add("vps-backend-471e");
+        absent.add("vps");
 
         assertThat(sentences())
                 .singleElement()

@@ -6,7 +6,6 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
@@ -145,7 +144,7 @@ public final class EffectiveConfigResources {
             return members.stream()
                     .filter(member -> member.handle().equals(endpoint.member()))
                     .findFirst()
-                    .map(member -> new Place(Place.Kind.MACHINE, "machine " + machineName(member) + detail))
+                    .map(member -> new Place(Place.Kind.MACHINE, "machine " + member.host() + detail))
                     .orElse(new Place(Place.Kind.LEASE, "lease " + endpoint.member()));
         }
         return origin instanceof ValueOrigin.Document
@@ -240,17 +239,13 @@ public final class EffectiveConfigResources {
                     .orElseGet(() -> new ValueOrigin.Announced(known.get().members().stream()
                             .filter(one -> one.handle().equals(member))
                             .findFirst()
-                            .map(EffectiveConfigResources::machineName)
+                            .map(MemberStatus::host)
                             .orElse(member)));
         }
         return ApplicationDefinition.find(decided.staticBackends(), application) >= 0
                 ? new ValueOrigin.Document("static-backends/" + application)
                 : new ValueOrigin.InFile(
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);
-    }
-
-    private static String machineName(MemberStatus member) {
-        return ClusterIdentity.displayName(member.host());
     }
 
     private static Reply json(List<EffectiveValue> values) throws IOException {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.backend;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.process.Problems;
@@ -91,8 +90,7 @@ final class BackendStatus implements MembershipEvents {
                 List.of(),
                 List.of(),
                 problems(others).stream()
-                        .map(problem -> problem.withMachine(
-                                ClusterIdentity.displayName(view.self().name())))
+                        .map(problem -> problem.withMachine(view.self().name()))
                         .sorted(Problem.ORDER)
                         .toList(),
                 List.of(),

@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
@@ -174,22 +172,19 @@ final class ApplicationProblems {
 
     private static Problem withoutEndpoint(String name, Lost lost, Machines machines) {
         String machine = lost.machine();
-        String host = ClusterIdentity.displayName(machine);
         if (lost.invited() && !machines.absent().contains(machine)) {
-            return RoutingProblem.MACHINE_REVOKED.about(name, host);
+            return RoutingProblem.MACHINE_REVOKED.about(name, machine);
         }
         if (machine.isEmpty()) {
             return RoutingProblem.NO_ENDPOINT.about(name);
         }
         if (machines.present().contains(machine)) {
-            return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, host);
+            return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, machine);
         }
         if (!machines.absent().contains(machine)) {
-            return RoutingProblem.MACHINE_AWAY.about(name, host);
+            return RoutingProblem.MACHINE_AWAY.about(name, machine);
         }
-        return host.equals(machine)
-                ? RoutingProblem.INVITED_MACHINE_AWAY.about(name, host, machine)
-                : CoreProblem.PACKAGED_BACKEND_GONE.about(host);
+        return RoutingProblem.INVITED_MACHINE_AWAY.about(name, machine, machine);
     }
 
     private static void versions(ApplicationStatus application, List<Problem> to) {

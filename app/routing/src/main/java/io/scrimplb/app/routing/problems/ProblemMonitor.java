@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problems;
@@ -193,7 +192,7 @@ public final class ProblemMonitor {
     private Map<String, String> displayNames(State state) {
         Map<String, String> names = new HashMap<>();
         for (MemberStatus member : state.members()) {
-            names.putIfAbsent(member.handle(), ReportedProblems.displayName(member));
+            names.putIfAbsent(member.handle(), member.host());
         }
         for (ApplicationStatus application : state.applications()) {
             for (EndpointStatus endpoint : application.endpoints()) {
@@ -211,7 +210,7 @@ public final class ProblemMonitor {
     private Optional<String> machineWithoutEngine(List<MemberStatus> members) {
         return members.stream()
                 .filter(member -> reported.of(member).engineOutage())
-                .map(ReportedProblems::displayName)
+                .map(MemberStatus::host)
                 .findFirst();
     }
 
@@ -249,8 +248,7 @@ public final class ProblemMonitor {
         Subject subject = problem.subject();
         boolean aboutMember = Set.of("backend", "member", "tunnel of").contains(subject.kind())
                 && !problem.arguments().containsKey(Problem.NAME);
-        Problem named =
-                aboutMember ? problem.withArgument(Problem.NAME, ClusterIdentity.displayName(subject.name())) : problem;
+        Problem named = aboutMember ? problem.withArgument(Problem.NAME, subject.name()) : problem;
         return named.withArguments(value -> names.getOrDefault(value, labels.apply(value)));
     }
 
@@ -284,7 +282,7 @@ public final class ProblemMonitor {
                 to.add(
                         backend
                                 ? RoutingProblem.BACKEND_NOT_RESPONDING.about(
-                                        name, ReportedProblems.displayName(member), AddressText.of(member.address()))
+                                        name, member.host(), AddressText.of(member.address()))
                                 : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, AddressText.of(member.address())));
             }
             if (backend) {

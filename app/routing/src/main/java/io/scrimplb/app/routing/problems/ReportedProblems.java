@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.problems;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
@@ -84,7 +83,7 @@ public final class ReportedProblems implements MembershipEvents {
                         .toArray());
         return problem.withSubject(new Subject(entry.kind(), entry.name()))
                 .withArgument(Problem.NAME, entry.name())
-                .withMachine(displayName(member))
+                .withMachine(member.host())
                 .withSeverity(entry.error() ? Problem.Severity.ERROR : Problem.Severity.WARNING)
                 .withReporter(member.handle());
     }
@@ -165,10 +164,6 @@ public final class ReportedProblems implements MembershipEvents {
         return Optional.ofNullable(members.get(member.id())).flatMap(Known::nat);
     }
 
-    static String displayName(MemberStatus member) {
-        return ClusterIdentity.displayName(member.host());
-    }
-
     /**
      * Converts a member's report about one of its endpoints to a problem.
      */
@@ -181,7 +176,7 @@ public final class ReportedProblems implements MembershipEvents {
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
                         .of(problem.object())
                         .withSubject(problem.subject())
-                        .withMachine(displayName(member))
+                        .withMachine(member.host())
                         .withCause(problem)
                         .withReporter(member.handle());
     }
@@ -200,7 +195,7 @@ public final class ReportedProblems implements MembershipEvents {
                     .withCause(reported);
         }
         return problem.withSubject(new Subject("backend", member.host()))
-                .withMachine(displayName(member))
+                .withMachine(member.host())
                 .withOwnAlert()
                 .withReporter(member.handle());
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
@@ -103,7 +102,7 @@ public record EndpointStatus(
 
     /** Returns the endpoint's display name; see {@link EndpointLabels#of}. */
     public String label() {
-        String machine = ClusterIdentity.displayName(machine());
+        String machine = machine();
         String shown = origin.target().isEmpty() ? name : origin.target();
         if (socketAddress != null) {
             return EndpointLabels.of(machine, socketAddress, shown);

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
@@ -72,7 +71,7 @@ public record MemberStatus(
             return Optional.empty();
         }
         List<MemberStatus> others = members.stream()
-                .filter(other -> !other.id.equals(id) && ClusterIdentity.isNamedAfter(other.host, host))
+                .filter(other -> !other.id.equals(id) && other.host.equals(host))
                 .toList();
         if (others.size() != 1) {
             return Optional.empty();

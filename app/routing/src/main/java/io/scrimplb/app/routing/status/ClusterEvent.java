@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.status;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.registry.MemberStatus;
@@ -49,12 +48,7 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
 
         public static Target of(MemberStatus member) {
             String kind = member.role() == Role.LOAD_BALANCER ? "load balancer " : "backend ";
-            String host = ClusterIdentity.displayName(member.host());
-            return new Target(
-                    kind + member.handle(),
-                    host.equals(member.host()) ? host : "The backend on " + host,
-                    "",
-                    member.host());
+            return new Target(kind + member.handle(), member.host(), "", member.host());
         }
 
         /**

@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.status;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -80,11 +79,11 @@ public record Status(
      * are shown by their unique member names instead.
      */
     public String displayName(MemberStatus member) {
-        String host = ClusterIdentity.displayName(member.host());
+        String host = member.host();
         boolean ambiguous = members.stream()
                 .anyMatch(other -> !other.id().equals(member.id())
                         && other.role() == member.role()
-                        && ClusterIdentity.displayName(other.host()).equals(host));
+                        && other.host().equals(host));
         return ambiguous ? member.handle() : host;
     }
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -74,9 +73,8 @@ final class TunnelledBackend {
         announcement = next;
         facts = nextFacts;
         direct = findDirectAddress();
-        sharedNetworks = isUnrestrictedOnThisHost() && ClusterIdentity.isNamedAfter(member.name(), ownMachine)
-                ? findSharedNetworks()
-                : Set.of();
+        sharedNetworks =
+                isUnrestrictedOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
         Set<Ways> candidates = new LinkedHashSet<>();
         next.applications().forEach(one -> ways(one).ifPresent(candidates::add));
         path.endpoints(candidates);

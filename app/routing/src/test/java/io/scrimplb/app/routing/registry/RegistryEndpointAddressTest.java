@@ -12,7 +12,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,10 +22,6 @@ class RegistryEndpointAddressTest {
     private static final Claims TOKEN = new Claims(List.of("*.test"), List.of(new PortRange(1, 65_535)));
 
     private final TestCluster cluster = new TestCluster();
-
-    /** Its name is then the same with and without a token. */
-    @BeforeEach
-    void giveTheNameToTheTenant() {}
 
     private void forbid(String host, int port) {
         cluster.registry.policy(TestCluster.forbidding(new InetSocketAddress(host, port)));

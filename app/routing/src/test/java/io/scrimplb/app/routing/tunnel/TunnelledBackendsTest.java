@@ -252,9 +252,6 @@ final class TunnelledBackendsTest {
     @ParameterizedTest
     @CsvSource({
         "lb, 127.0.0.1, false, 127.0.0.2, true",
-        // As the package names it.
-        "lb-backend-3c4b, 127.0.0.1, false, 127.0.0.2, true",
-        "pi-backend-3c4b, 127.0.0.1, false, 127.0.0.2, false",
         // A limited backend.
         "lb, 127.0.0.1, true, 127.0.0.2, false",
         // In a container, or on another machine of the same name.

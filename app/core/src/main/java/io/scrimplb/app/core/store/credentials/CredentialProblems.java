@@ -101,14 +101,10 @@ public final class CredentialProblems implements Feature {
                 .filter(one -> one.present().isEmpty()
                         && one.role().equals(IssuedCredential.BACKEND)
                         && one.joinedBy().equals("invitation"))
-                .map(member -> gone(member.name()).withSince(now))
+                .map(member -> CoreProblem.BACKEND_GONE
+                        .about(member.name(), member.name())
+                        .withSince(now))
                 .toList();
-    }
-
-    private static Problem gone(String name) {
-        return ClusterIdentity.displayName(name).equals(name)
-                ? CoreProblem.BACKEND_GONE.about(name, name)
-                : CoreProblem.PACKAGED_BACKEND_GONE.about(name);
     }
 
     /**

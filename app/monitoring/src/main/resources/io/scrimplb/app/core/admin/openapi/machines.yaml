@@ -25,7 +25,6 @@ paths:
                         address: {type: string, description: Address of the machine's cluster port. Absent if the machine is away}
                         ip-address: {type: string, description: The address without the port}
                         member: {type: string, description: Its name in the status while it is present}
-                        label: {type: string, description: "The name that the console shows"}
                         shown-with: {type: string, description: "For a backend on the machine of a load balancer, the `member` of that load balancer"}
                         host: {type: string, description: The machine's name in `members` documents}
                         self: {type: boolean}
