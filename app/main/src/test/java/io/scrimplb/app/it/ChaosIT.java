@@ -5,13 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -28,11 +34,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Faults during steady traffic. Two hosts have a load balancer, and two an application with its backend. A fault may only fail
- * requests that were on their way through the process that it hit. A table shows for each fault how many failed, until when, and
- * how long it took until everything was in use again.
+ * Faults during steady traffic. Three hosts have a load balancer, and three an application with its backend, one of them
+ * behind NAT. A fault may only fail requests that were on their way through the process or link that it hit. A table
+ * shows for each fault how many failed, until when, and how long it took until everything was in use again.
  *
- * <p>Each POST has a number that the applications record. No POST may arrive twice, and every successful POST must have arrived.
+ * <p>Each POST has a number that the applications record. No POST may arrive twice, and every successful POST must have
+ * arrived. A shared document is saved during each fault, and afterwards all load balancers must have all documents,
+ * members and endpoints.
  *
  * <p>{@code -Dscrimp.chaos.rounds=N} repeats all faults in random order.
  */
@@ -42,16 +50,17 @@ class ChaosIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int ROUNDS = Integer.getInteger("scrimp.chaos.rounds", 1);
     private static final long SEED = Long.getLong("scrimp.chaos.seed", System.nanoTime());
-    private static final Map<String, Integer> HOSTS = Map.of("one", 1, "two", 2, "three", 3, "four", 4, "client", 9);
-    private static final List<String> BALANCERS = List.of("one", "two");
-    private static final List<String> BACKENDS = List.of("three", "four");
+    private static final Map<String, Integer> HOSTS =
+            Map.of("lb1", 1, "lb2", 2, "lb3", 3, "web1", 4, "web2", 5, "router", 6, "client", 9);
+    private static final List<String> BALANCERS = List.of("lb1", "lb2", "lb3");
+    private static final List<String> BACKENDS = List.of("web1", "web2", "home");
 
     private static final int RESTARTS = TestSize.of(2, 3);
 
     /** About eight seconds of traffic, which is longer than the cluster takes to remove a silent member. */
     private static final int REQUESTS_UNTIL_REMOVAL = TestSize.of(400, 1_200);
 
-    private static final int ENDPOINTS = 4;
+    private static final int ENDPOINTS = 6;
     private static final String SEEDS = "seeds.json";
 
     /** Each visitor has one request on its way. */
@@ -79,6 +88,8 @@ class ChaosIT {
     private final Map<String, Scrimp> applications = new HashMap<>();
     private final List<String> table = new ArrayList<>();
     private final List<String> tooMany = new ArrayList<>();
+    private final List<String> documents = new ArrayList<>();
+    private final ClusterSecret secret = ClusterSecret.generate();
     private Fabric fabric;
     private Scrimp visitors;
 
@@ -95,6 +106,8 @@ class ChaosIT {
         for (Map.Entry<String, Integer> host : HOSTS.entrySet()) {
             fabric.host(host.getKey(), host.getValue());
         }
+        Rig.find("nft", "nftables");
+        fabric.behindNat("home", "router");
         Files.createDirectories(directory.resolve("store"));
         for (String host : BACKENDS) {
             startApplication(host);
@@ -106,7 +119,7 @@ class ChaosIT {
             startBackend(host);
         }
         awaitAllInUse();
-        visitors = rig.visitors(fabric, address("one"), address("two"));
+        visitors = rig.visitors(fabric, address("lb1"), address("lb2"), address("lb3"));
     }
 
     @Test
@@ -142,51 +155,91 @@ class ChaosIT {
 
     private List<Fault> faultsInTheRequestPath() {
         return List.of(
-                new Fault("kill -9 of a backend and its application", VISITORS, () -> kill("three"), () -> {
-                    startApplication("three");
-                    startBackend("three");
+                new Fault("kill -9 of a backend and its application", VISITORS, () -> kill("web1"), () -> {
+                    startApplication("web1");
+                    startBackend("web1");
                 }),
                 new Fault(
                         "the cable of a backend is unplugged",
                         VISITORS,
                         () -> {
-                            fabric.unplug("three");
+                            fabric.unplug("web1");
                             awaitOutOfUse();
                         },
-                        () -> fabric.plug("three")),
+                        () -> fabric.plug("web1")),
                 new Fault(
                         "an application that is killed and restarted " + RESTARTS + " times",
                         RESTARTS * VISITORS,
                         () -> {
                             for (int i = 0; i < RESTARTS; i++) {
-                                Scrimp killed = applications.remove("three");
+                                Scrimp killed = applications.remove("web1");
                                 killed.kill();
                                 // It holds its ports until it has ended.
                                 killed.awaitExit();
-                                startApplication("three");
+                                startApplication("web1");
                             }
                         },
                         () -> {}),
-                // Every member has seen the first load balancer first, so it coordinates the cluster; then the other
+                // Every member has seen the first load balancer first, so it coordinates the cluster; then the second
                 // one does.
                 new Fault(
-                        "kill -9 of the load balancer that coordinates the cluster",
+                        "kill -9 of the coordinator, which comes back with an empty disk",
                         VISITORS + SESSIONS,
-                        () -> members.remove("lb one").kill(),
-                        () -> startBalancer("one")),
+                        () -> members.remove("lb1").kill(),
+                        () -> startBalancer("lb1")),
                 new Fault(
-                        "the same with the next coordinator",
+                        "kill -9 of the next coordinator",
                         VISITORS + SESSIONS,
-                        () -> members.remove("lb two").kill(),
-                        () -> startBalancer("two")),
+                        () -> members.remove("lb2").kill(),
+                        () -> startBalancer("lb2")),
+                new Fault(
+                        "a broken link between the coordinator and the backend behind NAT",
+                        VISITORS,
+                        () -> {
+                            fabric.dropFrom("lb3", HOSTS.get("router"));
+                            awaitRequests(REQUESTS_UNTIL_REMOVAL);
+                        },
+                        () -> fabric.dropNothing("lb3")),
+                new Fault(
+                        "kill -9 of the backend behind NAT",
+                        VISITORS,
+                        () -> members.remove("home").kill(),
+                        () -> startBackend("home")),
+                new Fault(
+                        "SIGSTOP of a load balancer",
+                        VISITORS,
+                        () -> {
+                            members.get("lb3").signal("STOP");
+                            Waiting.until(
+                                    "it is removed",
+                                    () -> ask("lb2", "/metrics").contains("scrimp_members{role=\"load-balancer\"} 2"));
+                            members.get("lb3").signal("CONT");
+                        },
+                        () -> {}),
+                // Each load balancer loses its connections to the applications on the other side.
+                new Fault(
+                        "a partition that cuts off a load balancer and a backend",
+                        BALANCERS.size() * VISITORS,
+                        () -> {
+                            for (String other : List.of("lb1", "lb3", "web1", "router")) {
+                                fabric.dropFrom("lb2", HOSTS.get(other));
+                                fabric.dropFrom("web2", HOSTS.get(other));
+                            }
+                            awaitRequests(REQUESTS_UNTIL_REMOVAL);
+                            saveDocument("lb2");
+                        },
+                        () -> {
+                            fabric.dropNothing("lb2");
+                            fabric.dropNothing("web2");
+                        }),
                 new Fault(
                         "SIGSTOP of a backend and its application",
                         VISITORS,
                         () -> {
-                            signal("three", "STOP");
+                            signal("web1", "STOP");
                             awaitOutOfUse();
                         },
-                        () -> signal("three", "CONT")));
+                        () -> signal("web1", "CONT")));
     }
 
     private List<Fault> faultsBesideTheRequestPath() {
@@ -196,25 +249,40 @@ class ChaosIT {
                 new Fault(
                         "kill -9 of a backend without its application",
                         0,
-                        () -> members.remove("backend three").kill(),
-                        () -> startBackend("three").awaitLog("joined the cluster")),
+                        () -> members.remove("web1").kill(),
+                        () -> startBackend("web1").awaitLog("joined the cluster")),
                 new Fault(
                         "SIGSTOP of a backend without its application",
                         0,
                         () -> {
-                            members.get("backend four").signal("STOP");
+                            members.get("web2").signal("STOP");
                             awaitRequests(REQUESTS_UNTIL_REMOVAL);
                         },
-                        () -> members.get("backend four").signal("CONT")),
+                        () -> members.get("web2").signal("CONT")),
                 new Fault(
-                        "a broken link between the load balancers",
+                        "a broken link between two load balancers",
                         0,
                         () -> {
-                            fabric.dropFrom("one", HOSTS.get("two"));
+                            fabric.dropFrom("lb1", HOSTS.get("lb2"));
                             awaitRequests(REQUESTS_UNTIL_REMOVAL);
                         },
-                        () -> fabric.dropNothing("one")),
-                new Fault("a restart of a load balancer", 0, () -> stop("lb one"), () -> startBalancer("one")),
+                        () -> fabric.dropNothing("lb1")),
+                new Fault(
+                        "a rolling restart of all members",
+                        0,
+                        () -> {
+                            for (String host : BALANCERS) {
+                                stop(host);
+                                startBalancer(host);
+                                awaitAllInUse();
+                            }
+                            for (String host : BACKENDS) {
+                                stop(host);
+                                startBackend(host);
+                                awaitAllInUse();
+                            }
+                        },
+                        () -> {}),
                 new Fault("the store for seeds is gone", 0, () -> Files.move(store, away), () -> {
                     FileTime before = Files.getLastModifiedTime(away.resolve(SEEDS));
                     Files.move(away, store);
@@ -227,12 +295,12 @@ class ChaosIT {
                 new Fault(
                         "the disk of a load balancer is full",
                         0,
-                        () -> disk("one", "dd if=/dev/zero of=fill bs=16k 2>/dev/null; ! echo more > more"),
+                        () -> disk("lb1", "dd if=/dev/zero of=fill bs=16k 2>/dev/null; ! echo more > more"),
                         () -> {
-                            String before = disk("one", "rm fill; wc -l < access.log");
+                            String before = disk("lb1", "rm fill; wc -l < access.log");
                             Waiting.until(
                                     "the access log goes on",
-                                    () -> !disk("one", "wc -l < access.log").equals(before));
+                                    () -> !disk("lb1", "wc -l < access.log").equals(before));
                         }));
     }
 
@@ -241,16 +309,18 @@ class ChaosIT {
         fault.hit().make();
         // Long enough for everybody to notice, and for every visitor to come by many times.
         awaitRequests(40);
+        saveDocument("lb3");
         long repaired = System.nanoTime();
         fault.repair().make();
         awaitAllInUse();
         Duration healed = Figures.since(repaired);
+        awaitDocuments();
         String happened = tell(fault.name());
         int failures = FAILURES.matcher(happened)
                 .results()
                 .mapToInt(found -> Integer.parseInt(found.group(1)))
                 .sum();
-        Figures.tell("fault", happened);
+        Figures.tell("fault", happened + " healed-ms=" + healed.toMillis());
         table.add("| " + fault.name() + " | " + failures + " | " + millis(TROUBLE, happened) + " | "
                 + millis(SLOWEST, happened) + " | " + millis(SLOWEST_POST, happened) + " | " + healed.toMillis()
                 + " ms |");
@@ -310,7 +380,7 @@ class ChaosIT {
     private long served() throws Exception {
         long served = 0;
         for (String host : BALANCERS) {
-            if (members.containsKey("lb " + host)) {
+            if (members.containsKey(host)) {
                 served += ask(host, "/metrics")
                         .lines()
                         .filter(line -> line.startsWith("scrimp_requests_total") && line.contains("2xx"))
@@ -321,7 +391,7 @@ class ChaosIT {
         return served;
     }
 
-    /** Until both load balancers know that an endpoint does not work. */
+    /** Until all load balancers know that an endpoint does not work. */
     private void awaitOutOfUse() {
         for (String host : BALANCERS) {
             Waiting.until("an endpoint is out of use at " + host, () -> fit(host) < ENDPOINTS);
@@ -329,12 +399,12 @@ class ChaosIT {
     }
 
     private void kill(String host) {
-        members.remove("backend " + host).kill();
+        members.remove(host).kill();
         applications.remove(host).kill();
     }
 
     private void signal(String host, String signal) {
-        members.get("backend " + host).signal(signal);
+        members.get(host).signal(signal);
         applications.get(host).signal(signal);
     }
 
@@ -350,12 +420,17 @@ class ChaosIT {
                         "tcp=5432"));
     }
 
-    /** With a small disk of its own for its state and its access log. */
+    /** The first load balancer gets a small, empty disk at each start. The others keep their state. */
     private void startBalancer(String host) throws IOException {
         Path disk = Files.createDirectories(directory.resolve("disk-" + host));
         List<String> command = new ArrayList<>(fabric.on(host));
-        command.addAll(List.of("sh", "-c", "mount -t tmpfs -o size=16m none \"$0\" && exec \"$@\"", disk.toString()));
+        if (host.equals("lb1")) {
+            command.addAll(
+                    List.of("sh", "-c", "mount -t tmpfs -o size=16m none \"$0\" && exec \"$@\"", disk.toString()));
+        }
         Scrimp balancer = launch("lb")
+                .environment("HOSTNAME", host)
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .environment("STATE_DIRECTORY", disk.toString())
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_PERIOD", "1s")
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_JITTER", "0s")
@@ -365,15 +440,20 @@ class ChaosIT {
                         disk.resolve("access.log").toString())
                 .under(command)
                 .start();
-        members.put("lb " + host, balancer);
+        members.put(host, balancer);
         balancer.awaitLog("load balancer ready");
     }
 
     private Scrimp startBackend(String host) throws IOException {
+        JoinToken token = JoinToken.create(
+                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(Patience.NEVER));
         Scrimp backend = launch("backend", "--app", "shop=8081,shop.test@8080", "--app", "db=5432/tcp@8500")
+                .environment("HOSTNAME", host)
+                .environment("SCRIMP_JOIN_TOKEN", token.reveal())
+                .environment("SCRIMP_BACKEND_CONFIG_TUNNEL", host.equals("home") ? "on" : "off")
                 .under(fabric.on(host))
                 .start();
-        members.put("backend " + host, backend);
+        members.put(host, backend);
         return backend;
     }
 
@@ -388,7 +468,7 @@ class ChaosIT {
 
     /** Runs a command on the small disk of a load balancer. */
     private String disk(String host, String command) throws Exception {
-        String pid = Long.toString(members.get("lb " + host).pid());
+        String pid = Long.toString(members.get(host).pid());
         String disk = directory.resolve("disk-" + host).toString();
         return fabric.output(host, "nsenter", "-t", pid, "-m", "sh", "-c", "cd " + disk + " && { " + command + "; }");
     }
@@ -397,10 +477,45 @@ class ChaosIT {
         return fabric.address(HOSTS.get(host));
     }
 
-    /** Until both load balancers find every endpoint fit for requests. */
+    /** Until all load balancers see every member, and find every endpoint fit for requests. */
     private void awaitAllInUse() {
         for (String host : BALANCERS) {
-            Waiting.until("everything is in use at " + host, () -> fit(host) == ENDPOINTS);
+            Waiting.until(
+                    "everything is in use at " + host, () -> fit(host) == ENDPOINTS && present(host) == members.size());
+        }
+    }
+
+    private int present(String host) throws Exception {
+        int present = 0;
+        for (JsonNode member : JSON.readTree(ask(host, "/api/v1/status")).path("members")) {
+            present +=
+                    List.of("away", "suspected").contains(member.path("state").asText()) ? 0 : 1;
+        }
+        return present;
+    }
+
+    private void saveDocument(String host) throws Exception {
+        String path = "/api/v1/config/applications/saved-" + documents.size();
+        fabric.output(
+                host,
+                "curl",
+                "-s",
+                "--fail-with-body",
+                "--unix-socket",
+                fabric.adminSocket(host),
+                "-X",
+                "PUT",
+                "-d",
+                "{\"max-in-flight\": 100}",
+                "127.0.0.1:9494" + path);
+        documents.add(path);
+    }
+
+    private void awaitDocuments() {
+        for (String host : BALANCERS) {
+            for (String path : documents) {
+                Waiting.until(host + " has " + path, () -> ask(host, path).contains("max-in-flight"));
+            }
         }
     }
 

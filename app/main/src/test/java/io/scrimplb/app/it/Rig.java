@@ -177,9 +177,11 @@ final class Rig implements AfterEachCallback {
     }
 
     /** {@link Visitors} of two load balancers, on the host "client"; waits until all are served. */
-    Scrimp visitors(Fabric fabric, String one, String other) throws IOException {
+    Scrimp visitors(Fabric fabric, String... balancers) throws IOException {
         String periodMillis = "" + TestSize.of(75, 25);
-        Scrimp process = main(Visitors.class, fabric, "client", periodMillis, one, other);
+        String[] arguments =
+                Stream.concat(Stream.of(periodMillis), Stream.of(balancers)).toArray(String[]::new);
+        Scrimp process = main(Visitors.class, fabric, "client", arguments);
         process.awaitStdout(line -> line.equals("all are there"), "that all are there");
         return process;
     }

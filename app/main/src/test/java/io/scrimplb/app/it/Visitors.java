@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A process of its own with steady traffic to two load balancers: requests on new and on kept connections, WebSockets and TCP
- * sessions that stay. A visitor goes to the other load balancer if the first one refuses the connection, and repeats nothing
+ * A process of its own with steady traffic to several load balancers: requests on new and on kept connections, WebSockets and TCP
+ * sessions that stay. A visitor goes to the next load balancer if the first one refuses the connection, and repeats nothing
  * else.
  *
  * <p>Each line on standard input ends a step. The answer is one line with what happened in it: {@code KEY=NUMBER} each.
