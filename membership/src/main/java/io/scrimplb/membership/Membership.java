@@ -22,11 +22,6 @@ public interface Membership extends MessageSender, AutoCloseable {
      */
     Optional<ClusterProblem> whyIsolated();
 
-    /** Returns the members that are reachable only through a third member. Does not block. */
-    default List<BrokenLink> brokenLinks() {
-        return List.of();
-    }
-
     /**
      * Runs a task as soon as this member is in a cluster. If the member has already joined, the task runs immediately.
      * Otherwise the task runs on a membership thread and must not block for long.

@@ -10,8 +10,6 @@ package io.scrimplb.membership;
  * @param refusedConnections cluster port connections that were refused, or were closed because the peer sent
  *     unacceptable data
  * @param unsentMessages messages that were dropped because there was no connection, or because the peer was not reading
- *     or acknowledging messages
- * @param overflowedMessages received messages that were dropped because too many were already queued
  */
 public record MembershipStats(
         long ignoredMessages,
@@ -19,5 +17,4 @@ public record MembershipStats(
         long refusedFrames,
         long refusedApplications,
         long refusedConnections,
-        long unsentMessages,
-        long overflowedMessages) {}
+        long unsentMessages) {}

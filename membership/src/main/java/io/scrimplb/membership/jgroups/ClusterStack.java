@@ -10,13 +10,16 @@ import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jgroups.Address;
 import org.jgroups.JChannel;
 import org.jgroups.Receiver;
+import org.jgroups.protocols.FRAG2;
 import org.jgroups.protocols.SHARED_LOOPBACK;
 import org.jgroups.protocols.SHARED_LOOPBACK_PING;
+import org.jgroups.protocols.UNICAST3;
+import org.jgroups.protocols.VERIFY_SUSPECT2;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,22 +30,12 @@ import org.slf4j.LoggerFactory;
  * @param channel the channel, which is not connected yet
  */
 record ClusterStack(
-        JChannel channel, Counts counts, SeedDiscovery discovery, PartitionMerger merger, FailureDetector failures) {
+        JChannel channel,
+        SenderRules rules,
+        SeedDiscovery discovery,
+        PartitionMerger merger,
+        FailureDetector failures) {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterStack.class);
-
-    /**
-     * Counts of the messages dropped since startup. Thread-safe.
-     *
-     * @param refusedMessages JGroups protocol messages that failed validation
-     * @param refusedFragments message fragments that failed validation
-     * @param unsentMessages outgoing messages whose recipient had stopped acknowledging
-     * @param overflowedMessages incoming messages that did not fit in the queue
-     */
-    record Counts(
-            LongSupplier refusedMessages,
-            LongSupplier refusedFragments,
-            LongSupplier unsentMessages,
-            LongSupplier overflowedMessages) {}
 
     /**
      * How long a backend waits before retrying its join request. A missing reply usually just means that the
@@ -65,8 +58,14 @@ record ClusterStack(
     private static final int MAX_THREADS = 16;
 
     private static final long IDLE_THREAD_MILLIS = 30_000;
-    /** How long a suspected member has to respond. */
-    static final long VERIFY_MILLIS = 300;
+    /** How long a suspected member has to respond. JGroups checks at this interval, so removal takes up to twice as long. */
+    private static final long VERIFY_MILLIS = 450;
+
+    /** How long messages are still retransmitted to a member that has left the view. */
+    private static final long FORGET_MILLIS = 5_000;
+
+    /** Larger messages are split. JGroups requires a size below 64,000 bytes. */
+    private static final int FRAGMENT_BYTES = 60_000;
     /** How long a leaving member waits for the coordinator's confirmation. */
     private static final long LEAVE_MILLIS = 1_000;
 
@@ -87,29 +86,27 @@ record ClusterStack(
             SeedDiagnosis diagnosis,
             Runnable suspectsChanged,
             Consumer<RemoteMember> whenConnected,
-            Consumer<Address> tooLarge,
             Receiver receiver)
             throws Exception {
 
         SeedDiscovery discovery = new SeedDiscovery(spec.role(), seeds, network::dialResult, diagnosis);
-        ViewRules viewRules = new ViewRules(network::peer);
-        PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView, viewRules);
+        PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView);
         FailureDetector failures = new FailureDetector(suspectsChanged);
         network.onSweep(() -> {
-            boolean hasOthers = failures.check(network);
-            if (failures.suspectsAny()) {
-                merger.unsettle();
-            }
-            return hasOthers;
+            boolean watches = failures.check(network);
+            boolean searches = merger.check(failures.suspectsAny());
+            return watches || searches;
         });
-        SenderRules rules =
-                new SenderRules(spec.role(), failures::contains, whenConnected.andThen(peer -> merger.unsettle()));
-        NettyTransport transport = new NettyTransport(network, rules);
+        SenderRules rules = new SenderRules(spec.role());
+        NettyTransport transport = new NettyTransport(network, rules::admit, peer -> {
+            whenConnected.accept(peer);
+            failures.heardFrom(peer.address());
+            merger.connected(peer.address());
+        });
         transport.getThreadPool().setMaxThreads(MAX_THREADS).setKeepAliveTime(IDLE_THREAD_MILLIS);
         transport.getThreadPool().setIncreaseMaxSizeDynamically(false);
-        BoundedFragments fragments = new BoundedFragments(viewRules::restricted, tooLarge);
-        BoundedViews views = new BoundedViews(viewRules);
-        views.printLocalAddress(false)
+        GMS views = new GMS()
+                .printLocalAddress(false)
                 .printPhysicalAddress(false)
                 .setJoinTimeout(spec.role() == Role.LOAD_BALANCER ? LOAD_BALANCER_JOIN_MILLIS : BACKEND_JOIN_MILLIS)
                 .setMaxJoinAttempts(spec.role() == Role.LOAD_BALANCER ? LOAD_BALANCER_JOIN_ATTEMPTS : 0)
@@ -117,30 +114,22 @@ record ClusterStack(
                 .setMergeTimeout(MERGE_MILLIS)
                 .setViewAckCollectionTimeout(VIEW_ACK_MILLIS)
                 .logViewWarnings(false)
-                .setMembershipChangePolicy(new LoadBalancersFirst());
-        BoundedMulticast multicast = new BoundedMulticast(viewRules::restricted);
-        BoundedUnicast unicast = new BoundedUnicast(viewRules::restricted);
+                .setMembershipChangePolicy(new LoadBalancersFirst(network.address()));
         JChannel channel = new CodedChannel(
                 transport,
                 discovery,
                 merger,
                 failures,
-                new SuspectVerifier().setTimeout(VERIFY_MILLIS),
-                multicast,
-                unicast,
+                new VERIFY_SUSPECT2().setTimeout(VERIFY_MILLIS),
+                new NAKACK2().useMcastXmit(false),
+                new UNICAST3().setConnCloseTimeout(FORGET_MILLIS),
                 new STABLE().setDesiredAverageGossip(STABLE_MILLIS),
                 views,
-                fragments);
+                new FRAG2().setFragSize(FRAGMENT_BYTES));
         channel.name(spec.memberName());
         channel.addAddressGenerator(network::address);
         channel.setReceiver(receiver);
-        LongSupplier refused = () -> rules.refusedMessages()
-                + views.refusedMessages()
-                + multicast.refusedMessages()
-                + unicast.refusedMessages();
-        Counts counts = new Counts(
-                refused, fragments::refusedFragments, unicast::unsentMessages, transport::overflowedMessages);
-        return new ClusterStack(channel, counts, discovery, merger, failures);
+        return new ClusterStack(channel, rules, discovery, merger, failures);
     }
 
     /**
@@ -150,18 +139,17 @@ record ClusterStack(
     static void warmUp() {
         try {
             SafeMessages.install();
-            ViewRules rules = new ViewRules(id -> null);
             new CodedChannel(
                             new SHARED_LOOPBACK(),
                             new SHARED_LOOPBACK_PING(),
-                            new PartitionMerger(List::of, at -> false, rules),
+                            new PartitionMerger(List::of, at -> false),
                             new FailureDetector(() -> {}),
-                            new SuspectVerifier(),
-                            new BoundedMulticast(address -> false),
-                            new BoundedUnicast(address -> false),
+                            new VERIFY_SUSPECT2(),
+                            new NAKACK2(),
+                            new UNICAST3(),
                             new STABLE(),
-                            new BoundedViews(rules),
-                            new BoundedFragments(address -> false, address -> {}))
+                            new GMS(),
+                            new FRAG2())
                     .close();
             WireCodec codec = new WireCodec();
             byte[] query = codec.encode(new WireMessage.Query(WireMessage.NOTHING_KNOWN));

@@ -5,9 +5,9 @@ import io.scrimplb.membership.transport.MemberNetwork;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
 import org.jgroups.Event;
@@ -15,32 +15,39 @@ import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.FD_ALL3;
-import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.FailureDetection.HeartbeatHeader;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
+import org.jgroups.stack.Protocol;
 import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects failed members from missed heartbeats and broken connections. To reroute traffic early, the listener is
- * notified before JGroups has confirmed the failure. Any message from a suspected member clears the suspicion.
+ * Detects failed members from missed heartbeats and broken connections. Load balancers watch all members, and backends
+ * watch the load balancers. Heartbeats are sent only on idle connections. Thread-safe.
  *
- * <p>{@link HeartbeatPartners} decides who monitors whom. Heartbeats are sent only on idle links and are handled on the
- * event loop.
+ * <p>To reroute traffic early, the listener is notified before JGroups has confirmed the failure. Any message from a
+ * suspected member clears the suspicion.
  */
-final class FailureDetector extends FailureDetection {
+final class FailureDetector extends Protocol {
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
 
+    /** Idle time before a heartbeat between load balancers. An undetected failure delays changes to shared state. */
+    private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
+
+    /** Idle time before a heartbeat to or from a backend. Failing requests reveal a dead backend sooner. */
+    private static final long QUIET_BACKEND_MILLIS = 3_000;
+
+    /** How long heartbeats may stay unanswered in a small cluster. */
+    private static final long MIN_PATIENCE_MILLIS = 2_000;
+
+    /** A large cluster waits longer, because its load balancers have bursts of work: 4 seconds with 100 members. */
+    private static final long PATIENCE_MILLIS_PER_MEMBER = 40;
+
     private final Runnable whenChanged;
-
     private final SilenceTracker<Address> silences = new SilenceTracker<>();
-    private volatile ClusterIntervals intervals = ClusterIntervals.of(1);
-    private volatile boolean checking;
-
-    /** The members of the current view. */
-    private volatile List<Address> everybody = List.of();
-
     private final Set<Address> suspects = ConcurrentHashMap.newKeySet();
+    private volatile Set<Address> watched = Set.of();
+    private volatile long patienceMillis = MIN_PATIENCE_MILLIS;
 
     /**
      * Creates the detector.
@@ -58,189 +65,115 @@ final class FailureDetector extends FailureDetection {
         return suspects.contains(member);
     }
 
-    @Override
-    public Object up(Event event) {
-        if (event.getType() == Event.SUSPECT) {
-            Collection<Address> broken = event.arg();
-            addSuspicions(broken);
-        }
-        return super.up(event);
-    }
-
-    @Override
-    protected void suspect(List<Address> silent) {
-        if (silent != null) {
-            addSuspicions(silent);
-        }
-        super.suspect(silent);
-    }
-
-    @Override
-    public Object down(Event event) {
-        if (event.getType() == Event.UNSUSPECT) {
-            Address alive = event.arg();
-            clearSuspicion(alive);
-        } else if (event.getType() == Event.VIEW_CHANGE) {
-            View view = event.arg();
-            everybody = List.copyOf(view.getMembers());
-            intervals = ClusterIntervals.of(view.size());
-            // Drop departed members from the suspects silently, so that the listener does not think they have
-            // recovered.
-            suspects.retainAll(view.getMembers());
-        }
-        return super.down(event);
-    }
-
-    @Override
-    public @Nullable Object up(Message msg) {
-        if (isVerificationByOutsider(msg)) {
-            return null;
-        }
-        clearSuspicion(msg.getSrc());
-        if (isHeartbeat(msg)) {
-            answer(msg.getSrc());
-        }
-        return super.up(msg);
-    }
-
-    @Override
-    public void up(MessageBatch batch) {
-        batch.removeIf(this::isVerificationByOutsider, true);
-        clearSuspicion(batch.sender());
-        if (batch.anyMatch(this::isHeartbeat)) {
-            answer(batch.sender());
-        }
-        super.up(batch);
-    }
-
-    /** Returns whether any member is currently suspected. */
     boolean suspectsAny() {
         return !suspects.isEmpty();
     }
 
     /**
-     * Sends a heartbeat to each monitored member that we have not heard from recently. A member that leaves these
-     * heartbeats unanswered for too long is suspected of having failed. Call this twice a second from a single thread.
-     * Does not block.
+     * Sends a heartbeat to each watched member that has been quiet, and suspects those that do not answer. Call this
+     * twice a second on the network's event loop.
      *
-     * @return whether the view has other members
+     * @return whether any member is watched
      */
     boolean check(MemberNetwork network) {
-        if (!checking) {
-            return everybody.size() > 1;
-        }
+        // A connection can break just as its member leaves the view.
+        suspects.retainAll(watched);
         List<Address> silent = new ArrayList<>();
-        List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
-        silences.findQuiet(watched, network::quietMillis, System.nanoTime()).forEach((member, unansweredMillis) -> {
-            down_prot.down(heartbeat(member));
-            if (unansweredMillis > 0) {
-                network.missedHeartbeat(member);
-            }
-            if (unansweredMillis >= patienceMillis()) {
-                silent.add(member);
-            }
-        });
+        silences.findQuiet(watched, member -> network.isConnected(member) ? quietMillis(member) : 0, System.nanoTime())
+                .forEach((member, unansweredMillis) -> {
+                    if (unansweredMillis >= 2 * patienceMillis) {
+                        // After an outage, a new connection is much faster than waiting for TCP to retransmit.
+                        network.closeIfSilent(member, patienceMillis);
+                    }
+                    if (unansweredMillis >= patienceMillis) {
+                        silent.add(member);
+                    }
+                    down(heartbeat(member));
+                });
         if (!silent.isEmpty()) {
-            timer.execute(() -> suspect(silent), false);
+            up(new Event(Event.SUSPECT, silent));
         }
-        return everybody.size() > 1;
+        return !watched.isEmpty();
     }
 
-    private long patienceMillis() {
-        return MemberAddress.isLoadBalancer(local_addr)
-                ? intervals.loadBalancerWaitsMillis()
-                : intervals.backendWaitsMillis();
-    }
-
-    /** Does nothing, because {@link #check} sends the heartbeats. */
-    @Override
-    protected void startHeartbeatSender() {}
-
-    @Override
-    protected void startTimeoutChecker() {
-        checking = true;
+    private long quietMillis(Address member) {
+        return MemberAddress.isLoadBalancer(getAddress()) && MemberAddress.isLoadBalancer(member)
+                ? QUIET_LOAD_BALANCERS_MILLIS
+                : QUIET_BACKEND_MILLIS;
     }
 
     @Override
-    protected void stopTimeoutChecker() {
-        checking = false;
+    public void stop() {
+        watched = Set.of();
     }
 
     @Override
-    protected void update(Address sender, boolean heartbeat, boolean onlyIfNew) {
-        if (sender != null && !onlyIfNew) {
-            silences.received(sender);
+    public Object up(Event event) {
+        if (event.getType() == Event.SUSPECT && suspects.addAll(event.<Collection<Address>>arg())) {
+            whenChanged.run();
         }
+        return super.up(event);
     }
 
     @Override
-    protected Map<Address, ?> getTimestamps() {
-        return silences.watched();
+    public Object down(Event event) {
+        if (event.getType() == Event.VIEW_CHANGE) {
+            View view = event.arg();
+            Address self = getAddress();
+            watched = view.getMembers().stream()
+                    .filter(member -> !member.equals(self))
+                    .filter(member -> MemberAddress.isLoadBalancer(self) || MemberAddress.isLoadBalancer(member))
+                    .collect(Collectors.toSet());
+            patienceMillis = Math.max(MIN_PATIENCE_MILLIS, PATIENCE_MILLIS_PER_MEMBER * view.size());
+            // Drop departed members silently, so that the listener does not think they have recovered.
+            suspects.retainAll(watched);
+        }
+        return super.down(event);
     }
 
     @Override
-    protected long getTimeoutCheckInterval() {
-        return intervals.heartbeatMillis();
+    public @Nullable Object up(Message message) {
+        return consume(message) ? null : super.up(message);
     }
 
     @Override
-    protected String getTimeoutCheckerInfo() {
-        return "checks for silent members";
-    }
-
-    /** Only used by the superclass's checker, which never runs here. */
-    @Override
-    protected <T> boolean needsToBeSuspected(Address member, T value) {
-        throw new UnsupportedOperationException();
-    }
-
-    /**
-     * Returns whether this is an "are you alive?" message from a backend that has been dropped from the cluster. Other
-     * backends must ignore such messages. A reply leaves the sender waiting forever for the replying backend to become
-     * coordinator.
-     */
-    private boolean isVerificationByOutsider(Message message) {
-        return message.getHeader(VERIFY_ID) != null
-                && !everybody.isEmpty()
-                && !everybody.contains(message.getSrc())
-                && !MemberAddress.isLoadBalancer(message.getSrc())
-                && !MemberAddress.isLoadBalancer(local_addr);
-    }
-
-    /**
-     * Returns whether a message is a heartbeat request. Requests and responses have the same header, but only responses
-     * have the out-of-band (OOB) flag.
-     */
-    private boolean isHeartbeat(Message message) {
-        return message.getHeader(id) != null && !message.isFlagSet(Message.Flag.OOB);
-    }
-
-    private void answer(Address sender) {
-        if (everybody.contains(sender)) {
-            down_prot.down(heartbeat(sender).setFlag(Message.Flag.OOB));
+    public void up(MessageBatch batch) {
+        batch.removeIf(this::consume, true);
+        if (!batch.isEmpty()) {
+            getUpProtocol().up(batch);
         }
     }
 
-    private Message heartbeat(Address partner) {
-        num_heartbeats_sent++;
-        return new EmptyMessage(partner)
-                .setFlag(Message.TransientFlag.DONT_LOOPBACK, Message.TransientFlag.DONT_BLOCK)
-                .putHeader(id, new HeartbeatHeader());
+    /** Takes a message as a sign of life, and returns whether it should go no further. */
+    private boolean consume(Message message) {
+        Address sender = message.getSrc();
+        boolean heartbeat = message.getHeader(getId()) != null;
+        if (!watched.contains(sender)) {
+            // A member that was removed gets no answers, so that it gives up its outdated view.
+            return heartbeat || message.getHeader(VERIFY_ID) != null;
+        }
+        heardFrom(sender);
+        // Requests and answers have the same header, but only answers have the out-of-band flag.
+        if (heartbeat && !message.isFlagSet(Message.Flag.OOB)) {
+            down(heartbeat(sender).setFlag(Message.Flag.OOB));
+        }
+        return heartbeat;
     }
 
-    private void addSuspicions(Collection<Address> members) {
-        boolean changed = false;
-        for (Address member : members) {
-            changed |= !member.equals(local_addr) && suspects.add(member);
-        }
-        if (changed) {
+    /** Records that a member is alive. Does not block. */
+    void heardFrom(Address member) {
+        silences.received(member);
+        if (suspects.remove(member)) {
+            // The suspicion is either still being verified, or has already been passed on.
+            getProtocolStack()
+                    .<VERIFY_SUSPECT2>findProtocol(VERIFY_SUSPECT2.class)
+                    .unsuspect(member);
+            up(new Event(Event.UNSUSPECT, member));
             whenChanged.run();
         }
     }
 
-    private void clearSuspicion(Address member) {
-        if (!suspects.isEmpty() && member != null && suspects.remove(member)) {
-            whenChanged.run();
-        }
+    private Message heartbeat(Address member) {
+        return new EmptyMessage(member).putHeader(getId(), new HeartbeatHeader());
     }
 }

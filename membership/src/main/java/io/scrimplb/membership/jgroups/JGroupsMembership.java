@@ -2,7 +2,6 @@ package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
-import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -113,7 +112,6 @@ public final class JGroupsMembership implements Membership {
                 diagnosis,
                 dispatcher::suspectsChanged,
                 dispatcher::connected,
-                dispatcher::tooLarge,
                 dispatcher);
         network.onTrouble(dispatcher::trouble);
         dispatcher.attach(stack.channel(), stack.failures()::contains, network::peer);
@@ -226,11 +224,6 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public List<BrokenLink> brokenLinks() {
-        return network.brokenLinks();
-    }
-
-    @Override
     public void whenJoined(Runnable task) {
         joined.thenRun(task).exceptionally(fault -> {
             LOG.error("a task that waited for the cluster failed", fault);
@@ -314,17 +307,15 @@ public final class JGroupsMembership implements Membership {
     @Override
     public MembershipStats stats() {
         AnnouncementExchange exchange = dispatcher.exchange();
-        ClusterStack.Counts counts = stack.counts();
         return new MembershipStats(
                 exchange.ignoredMessages(),
                 exchange.hostileMessages()
                         + dispatcher.droppedMessages()
-                        + counts.refusedMessages().getAsLong(),
-                network.refusedFrames() + counts.refusedFragments().getAsLong(),
+                        + stack.rules().refusedMessages(),
+                network.refusedFrames(),
                 exchange.refusedApplications(),
                 network.refusedConnections(),
-                network.unsentMessages() + counts.unsentMessages().getAsLong(),
-                counts.overflowedMessages().getAsLong());
+                network.unsentMessages());
     }
 
     @Override
@@ -448,7 +439,7 @@ public final class JGroupsMembership implements Membership {
     /**
      * Returns whether this member has no load balancer to talk to and should keep searching for one.
      *
-     * <p>If all load balancers crash, they may stay in the member list indefinitely. A backend therefore counts only
+     * <p>Crashed load balancers stay in the member list for a moment. A backend therefore counts only
      * those that still respond.
      */
     private boolean searches() {
@@ -462,21 +453,18 @@ public final class JGroupsMembership implements Membership {
 
     private void seedsRead() {
         stack.discovery().seedsRead();
-        stack.merger().seedsRead();
+        stack.merger().check(true);
         if (joined.isDone() && searches()) {
-            stack.merger().searchNow();
             diagnosis.othersMissing(seedReader.seeds());
         }
     }
 
     /**
-     * Adapts the heartbeat intervals to a new cluster view. If this member has just lost contact with the last load
+     * Logs a new cluster view. If this member has just lost contact with the last load
      * balancer, also rereads the seeds to find another.
      */
     private void viewChanged(ClusterView view) {
         viewLog.changed(view);
-        ClusterIntervals intervals = ClusterIntervals.of(view.members().size());
-        network.setHeartbeats(intervals.heartbeatMillis(), intervals.timeoutMillis());
         boolean misses = missesLoadBalancer();
         boolean searches = searches();
         if ((misses && !missedLoadBalancer) || (searches && !searched)) {

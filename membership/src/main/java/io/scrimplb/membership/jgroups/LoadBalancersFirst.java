@@ -10,11 +10,17 @@ import org.jgroups.protocols.pbcast.GMS.DefaultMembershipPolicy;
 
 /**
  * Puts load balancers first in every view, because the first member coordinates the cluster. Apart from that, JGroups'
- * order is kept.
+ * order is kept. Backends do not connect to each other, so each backend is alone once no load balancer is left.
  */
 final class LoadBalancersFirst extends DefaultMembershipPolicy {
     private static final Comparator<Address> ORDER =
             Comparator.comparing(address -> MemberAddress.isLoadBalancer(address) ? 0 : 1);
+
+    private final Address self;
+
+    LoadBalancersFirst(Address self) {
+        this.self = self;
+    }
 
     @Override
     public List<Address> getNewMembership(
@@ -30,10 +36,13 @@ final class LoadBalancersFirst extends DefaultMembershipPolicy {
         return ordered(super.getNewMembership(subviews));
     }
 
-    private static List<Address> ordered(List<Address> members) {
+    private List<Address> ordered(List<Address> members) {
         List<Address> ordered = new ArrayList<>(members);
         // The sort is stable, so older members stay before newer ones of the same role.
         ordered.sort(ORDER);
+        if (ordered.stream().noneMatch(MemberAddress::isLoadBalancer)) {
+            ordered.retainAll(List.of(self));
+        }
         return ordered;
     }
 }

@@ -18,6 +18,7 @@ import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.io.FailureLog;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
@@ -51,8 +51,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Processes all JGroups events in order on a dedicated thread, which also calls the {@link MembershipEvents}. The
- * message queue is bounded.
+ * Processes all JGroups events in order on a dedicated thread, which also calls the {@link MembershipEvents}.
  */
 final class MembershipDispatcher implements Receiver, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipDispatcher.class);
@@ -63,16 +62,6 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     private final AnnouncementExchange exchange;
     private final ScheduledExecutorService thread;
     private final FailureLog failures = new FailureLog(LOG, "membership events");
-    private final QueueBudget secretHolders = QueueBudget.ofSecrets();
-    private final QueueBudget tokenHolders = QueueBudget.ofTokens();
-    /** The IDs of members that have a pending "message dropped" task. Prevents duplicate tasks during a flood. */
-    private final Set<String> withDroppedMessages = ConcurrentHashMap.newKeySet();
-
-    /**
-     * The IDs of members with a pending "reconnected" task. Prevents duplicate tasks when a member reconnects
-     * repeatedly.
-     */
-    private final Set<String> reconnected = ConcurrentHashMap.newKeySet();
 
     private final LongAdder dropped = new LongAdder();
     private final AtomicBoolean suspectsChanged = new AtomicBoolean();
@@ -185,13 +174,6 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> exchange.answer(memberId, placement));
     }
 
-    /** Reports a message that exceeds the size limit for members with a join token. */
-    void tooLarge(Address sender) {
-        if (sender instanceof org.jgroups.util.UUID id) {
-            run(() -> andSchedule(() -> exchange.tooLarge(MemberAddress.id(id), millis())));
-        }
-    }
-
     void trouble(ClusterProblem problem) {
         run(() -> events.problemFound(problem));
     }
@@ -219,20 +201,11 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         }
     }
 
-    /**
-     * Handles a new connection to a member. If the member reconnects several times in quick succession, only its latest
-     * connection is processed.
-     */
+    /** Handles a new connection to a member. */
     void connected(RemoteMember peer) {
         String id = MemberAddress.id(peer.address());
-        if (view.member(id).isPresent() && reconnected.add(id)) {
-            run(() -> {
-                reconnected.remove(id);
-                RemoteMember now = peers.apply(peer.id());
-                if (now != null) {
-                    andSchedule(() -> exchange.connected(sender(id, now), millis()));
-                }
-            });
+        if (view.member(id).isPresent()) {
+            run(() -> andSchedule(() -> exchange.connected(sender(id, peer), millis())));
         }
     }
 
@@ -251,7 +224,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         if (peer == null) {
             // The sender's last connection has closed, so its permissions are unknown. Drop the message. The sender
             // will be asked to repeat its announcement.
-            drop(sender);
+            dropped.increment();
+            run(() -> andSchedule(() -> exchange.dropped(sender, millis())));
             return;
         }
         Sender from = sender(sender, peer);
@@ -260,46 +234,17 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
             run(() -> exchange.refused(sender, "it has " + length + " bytes, more than " + WireLimits.MESSAGE_BYTES));
             return;
         }
-        QueueBudget budget = peer.restricted() ? tokenHolders : secretHolders;
-        if (!budget.enter(sender, length)) {
-            drop(sender);
-            return;
-        }
-        try {
-            byte[] bytes = new byte[length];
-            if (length > 0) {
-                System.arraycopy(message.getArray(), message.getOffset(), bytes, 0, length);
-            }
-            run(() -> {
-                budget.leave(sender, length);
-                andSchedule(() -> exchange.received(from, bytes, millis()));
-            });
-        } catch (OutOfMemoryError e) {
-            // Release the reservation. Otherwise it would leak and eventually block all messages from this sender.
-            budget.leave(sender, length);
-            drop(sender);
-        }
-    }
-
-    /**
-     * Counts a dropped message. In case the message was an announcement, also queues a task that asks the sender to
-     * announce again. At most one task is queued per sender.
-     */
-    private void drop(String sender) {
-        dropped.increment();
-        if (view.member(sender).isPresent() && withDroppedMessages.add(sender)) {
-            run(() -> {
-                withDroppedMessages.remove(sender);
-                andSchedule(() -> exchange.dropped(sender, millis()));
-            });
-        }
+        byte[] bytes = length == 0
+                ? new byte[0]
+                : Arrays.copyOfRange(message.getArray(), message.getOffset(), message.getOffset() + length);
+        run(() -> andSchedule(() -> exchange.received(from, bytes, millis())));
     }
 
     private void install(View accepted) {
         Map<String, Address> present = new HashMap<>();
         List<Member> decoded = new ArrayList<>();
         for (Address address : accepted.getMembers()) {
-            Optional<Member> member = MemberAddress.decode(proved(address));
+            Optional<Member> member = MemberAddress.decode(address);
             if (member.isPresent()) {
                 present.put(member.get().id(), address);
                 decoded.add(member.get());
@@ -314,15 +259,6 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         // Publish the view first, so that listeners know a member before they receive its announcement.
         runSafely(() -> events.viewChanged(next));
         andSchedule(() -> exchange.viewChanged(next, accepted instanceof MergeView, millis()));
-    }
-
-    /**
-     * Returns the most trustworthy address for a member. The given {@code address} comes from a cluster view and could
-     * be forged. If the member is connected to us, the address from its handshake is returned instead.
-     */
-    private Address proved(Address address) {
-        RemoteMember peer = address instanceof org.jgroups.util.UUID id ? peer(id) : null;
-        return peer == null ? address : peer.address();
     }
 
     private @Nullable RemoteMember peer(org.jgroups.util.UUID id) {

@@ -1,394 +1,235 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.transport.MemberAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jgroups.Address;
-import org.jgroups.EmptyMessage;
+import org.jgroups.BytesMessage;
 import org.jgroups.Event;
 import org.jgroups.Message;
-import org.jgroups.PhysicalAddress;
 import org.jgroups.View;
-import org.jgroups.ViewId;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.MERGE3;
 import org.jgroups.stack.IpAddress;
-import org.jgroups.util.TimeScheduler;
+import org.jgroups.stack.Protocol;
+import org.jgroups.util.ByteArrayDataInputStream;
+import org.jgroups.util.ByteArrayDataOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reunites the cluster after a network partition, faster and with less traffic than JGroups' standard MERGE3.
+ * Finds members that have another view, and asks JGroups to merge them. Thread-safe.
  *
- * <p>Members detect a partition by exchanging their member lists, which JGroups calls views. MERGE3 finds the
- * recipients through a costly discovery step. This class sends directly to the seeds, the load balancers and the
- * coordinator.
+ * <ol>
+ *   <li>Every member reports its view to the load balancers that it knows: often to those outside its view, and rarely
+ *       to those inside.
+ *   <li>A member that receives a different view answers with its own.
+ *   <li>A coordinator merges with other coordinators, and takes back single members that have lost their coordinator.
+ * </ol>
+ *
+ * <p>The followers of another coordinator are never taken singly. Two coordinators that cannot reach each other would
+ * otherwise take them from each other forever.
  */
-final class PartitionMerger extends MERGE3 {
-    /** How long to wait for replies before comparing views. */
-    private static final long SETTLE_MILLIS = 150;
-    /**
-     * Minimum interval between replies to view reports from other partitions. A reply is itself a report, so without a
-     * limit two partitions could answer each other forever.
-     */
-    private static final long PAUSE_MILLIS = 1_000;
-    /**
-     * Maximum number of unknown members to contact per reported view. This limits the damage from a view full of forged
-     * addresses.
-     */
-    private static final int MAX_CONTACTED = 32;
+final class PartitionMerger extends Protocol {
+    /** Interval between reports to addresses outside the view. */
+    private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Number of view reports sent at the normal rate after the cluster changes. Later reports are less frequent. */
-    private static final int UNSETTLED_REPORTS = 10;
+    /** Interval between reports to the load balancers in the view. */
+    private static final long CONFIRM_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-    /** Interval between view reports within a stable cluster. */
-    private static final long SETTLED_MILLIS = 60_000;
+    /** How long a new view may take to reach its members. Until then, their reports of an older view mean nothing. */
+    private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Supplier<? extends Collection<IpAddress>> addresses;
     private final Predicate<InetSocketAddress> leadsIntoView;
-    private final ViewRules rules;
-    private final AtomicInteger unsettledReports = new AtomicInteger(UNSETTLED_REPORTS);
-    private final AtomicBoolean checking = new AtomicBoolean();
-    private final AtomicLong lastContact = longAgo();
-    private final AtomicLong lastAnswer = longAgo();
-    private final AtomicLong lastIntroduction = longAgo();
-    /**
-     * When a member tells us about another partition, we contact that partition's coordinator. This timestamp
-     * rate-limits such contacts for members with a join token. They are less trusted, so they do not share the other
-     * members' limit.
-     */
-    private final AtomicLong lastRestrictedIntroduction = longAgo();
+
+    // Guarded by this.
+    private final Map<Address, View> differing = new HashMap<>();
+    private final Set<Address> recipients = new HashSet<>();
+    private @Nullable View view;
+    private long settledAtNanos;
+    private long searchAtNanos;
+    private long confirmAtNanos;
 
     /**
-     * Whether this member has slowed down its view reports because the cluster is stable and complete. See {@link
-     * #SETTLED_MILLIS}.
-     */
-    private volatile boolean resting;
-
-    /**
-     * Creates the protocol. Neither {@code addresses} nor {@code leadsIntoView} may block.
+     * Creates the protocol. Neither argument may block.
      *
      * @param addresses supplies the addresses of seeds and load balancers, possibly including this member
      * @param leadsIntoView tests whether an address reaches a member of the current view, even though that member
      *     advertises a different address
-     * @param rules decides which views are trusted
      */
-    PartitionMerger(
-            Supplier<? extends Collection<IpAddress>> addresses,
-            Predicate<InetSocketAddress> leadsIntoView,
-            ViewRules rules) {
-        this.leadsIntoView = leadsIntoView;
+    PartitionMerger(Supplier<? extends Collection<IpAddress>> addresses, Predicate<InetSocketAddress> leadsIntoView) {
         this.addresses = addresses;
-        this.rules = rules;
+        this.leadsIntoView = leadsIntoView;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // Let any number of members take part in a merge (0 means no limit). With a limit, the load balancers are the
-        // first that JGroups leaves out.
-        setMaxParticipantsInMerge(0);
-        setIntervals(1);
-    }
-
-    /** Looks for other partitions now. Does not block. */
-    void searchNow() {
-        if (view != null) {
-            sendInfo();
-            checkSoon();
-        }
-    }
-
-    /** Returns to frequent partition checks. Call this when the cluster may have split or changed. Does not block. */
-    void unsettle() {
-        if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
-            timer.execute(this::restartTasks, false);
-        }
-    }
-
-    private synchronized void restartTasks() {
-        if (isInfoSenderRunning()) {
-            stopInfoSender();
-            startInfoSender();
-            startViewConsistencyChecker();
-        }
-    }
-
-    /**
-     * Call this after reading the seed list. A listed address that is not in our cluster suggests a network partition,
-     * so the partition checks then run more often.
-     */
-    void seedsRead() {
-        if (resting && !outsiders().isEmpty()) {
-            unsettle();
-        }
-    }
-
-    /** Returns the addresses of seeds and load balancers that are outside our view. */
-    private List<IpAddress> outsiders() {
-        View mine = view;
-        Set<IpAddress> outside = new HashSet<>(addresses.get());
-        if (mine != null) {
-            mine.getMembers().stream()
-                    .filter(MemberAddress::isLoadBalancer)
-                    .forEach(member -> addressOf(member).ifPresent(outside::remove));
-        }
-        return outside.stream()
-                .filter(at -> !leadsIntoView.test(new InetSocketAddress(at.getIpAddress(), at.getPort())))
-                .toList();
     }
 
     @Override
     public Object down(Event event) {
-        if (event.getType() == Event.TMP_VIEW) {
-            // Do not pass TMP_VIEW (advance notice of a view) to the superclass. The superclass stops its periodic
-            // tasks on TMP_VIEW and restarts them on VIEW_CHANGE. During a merge, these events can arrive in reverse
-            // order, which would leave the tasks stopped.
-            return down_prot.down(event);
-        }
         if (event.getType() == Event.VIEW_CHANGE) {
-            View next = event.arg();
-            // Adapt the intervals to the new cluster size. They take effect at once, because JGroups restarts its
-            // periodic tasks on every view change.
-            setIntervals(next.size());
-            unsettledReports.set(UNSETTLED_REPORTS);
+            viewChanged(event.arg());
         }
         return super.down(event);
     }
 
-    private void setIntervals(int members) {
-        ClusterIntervals intervals = ClusterIntervals.of(members);
-        setMaxInterval(intervals.maxReportMillis());
-        min_interval = intervals.minReportMillis();
-    }
-
-    private static Optional<IpAddress> addressOf(Address member) {
-        return MemberAddress.decode(member).map(decoded -> new IpAddress(decoded.address()));
-    }
-
-    /** Reports this member's view to the seeds, the load balancers and the coordinator. */
-    @Override
-    public void sendInfo() {
-        View mine = view;
-        if (mine != null) {
-            Set<PhysicalAddress> to = new LinkedHashSet<>(addresses.get());
-            addressOf(mine.getCoord()).ifPresent(to::add);
-            to.forEach(this::report);
-        }
+    private synchronized void viewChanged(View next) {
+        view = next;
+        differing.clear();
+        searchAtNanos = System.nanoTime();
+        settledAtNanos = searchAtNanos + SETTLE_NANOS;
+        confirmAtNanos = settledAtNanos;
     }
 
     @Override
-    protected synchronized void startInfoSender() {
-        if (!isInfoSenderRunning()) {
-            info_sender_future = timer.scheduleWithDynamicInterval(new ReportTask(), false);
-        }
+    public synchronized void stop() {
+        view = null;
     }
 
-    @Override
-    protected void addInfo(Address sender, ViewId id, String name, PhysicalAddress address) {
-        View mine = view;
-        if (id == null || id.getCreator() == null || mine == null) {
-            return;
-        }
-        if (!id.equals(mine.getViewId()) || !mine.containsMember(sender)) {
-            unsettle();
-        }
-        boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
-        // To reunite a split cluster, JGroups contacts one member of each partition, and may miss other members.
-        // Pretend that a missed member is a partition of its own, so that JGroups contacts it next time.
-        super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
-        if (address == null) {
-            return;
-        }
-        if (!mine.containsMember(sender)) {
-            if (due(lastAnswer)) {
-                report(address);
-                if (is_coord) {
-                    checkSoon();
-                }
-            } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // The sender missed the last merge, so tell it about our current view. Do not reply to the address
-                // given in the message, which could be forged.
-                report(sender);
-            }
-        }
-        // Only coordinators can lead a merge, so tell the other partition's coordinator about our view. Our periodic
-        // reports go to known addresses such as the seeds, which may not include that coordinator.
-        Address coordinator = id.getCreator();
-        if (!coordinator.equals(sender)
-                && !coordinator.equals(mine.getCoord())
-                && due(rules.restricted(sender) ? lastRestrictedIntroduction : lastIntroduction)) {
-            addressOf(coordinator).ifPresent(this::report);
+    /** Plans a report to a load balancer that has connected, because it may have removed this member meanwhile. */
+    synchronized void connected(Address member) {
+        if (view != null && MemberAddress.isLoadBalancer(member)) {
+            recipients.add(member);
         }
     }
 
     /**
-     * Returns whether a backend has missed the replacement of its coordinator. The backend still names the old load
-     * balancer, although a new one now runs at the same address.
+     * Sends the reports that are due, and starts a merge if one is needed. Call this twice a second. Does not block.
+     *
+     * @param urgent whether to contact the addresses outside the view even if they were contacted a moment ago
+     * @return whether any address is outside the view
      */
-    private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
-        return !mine.containsMember(member)
-                && !MemberAddress.isLoadBalancer(member)
-                && MemberAddress.isLoadBalancer(coordinator)
-                && !mine.containsMember(coordinator)
-                && mine.getMembers().stream()
-                        .filter(MemberAddress::isLoadBalancer)
-                        .anyMatch(present -> addressOf(present).equals(addressOf(coordinator)));
-    }
-
-    /**
-     * Returns whether a member was left behind when its partition merged with ours: the coordinator of its old
-     * partition is now in our view, but the member is not.
-     */
-    private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
-        return !mine.containsMember(member)
-                && mine.containsMember(theirs.getCreator())
-                && theirs.getId() <= mine.getViewId().getId();
-    }
-
-    /**
-     * Validates a view sent by another member before it is used in a merge. Messages without a payload contain no view
-     * and go straight to JGroups.
-     */
-    @Override
-    protected @Nullable Object handle(MergeHeader header, Message message) {
-        if (!message.hasArray()) {
-            return super.handle(header, message);
-        }
-        Address sender = message.getSrc();
-        View theirs = readView(message.getArray(), message.getOffset(), message.getLength());
+    synchronized boolean check(boolean urgent) {
         View mine = view;
-        if (theirs == null || mine == null || !isComplete(theirs)) {
-            return null;
+        if (mine == null) {
+            return false;
         }
-        if (theirs.deepEquals(mine)) {
-            // The sender's view is the same as ours, so there is nothing to validate. Just record the response.
-            view_rsps.add(sender, mine);
-        } else if (mine.containsMember(sender) || rules.hasRoom(sender, mine)) {
-            compare(sender, rules.withBelievableId(sender, theirs, mine), mine);
+        long now = System.nanoTime();
+        List<IpAddress> outsiders = outsiders(mine);
+        if (urgent || !MemberAddress.isLoadBalancer(mine.getCoord()) || now - searchAtNanos >= 0) {
+            searchAtNanos = now + SEARCH_NANOS;
+            recipients.addAll(outsiders);
+        }
+        if (now - confirmAtNanos >= 0) {
+            confirmAtNanos = now + CONFIRM_NANOS;
+            loadBalancers(mine).forEach(recipients::add);
+        }
+        recipients.remove(getAddress());
+        List<Address> due = List.copyOf(recipients);
+        recipients.clear();
+        due.forEach(recipient -> report(mine, recipient));
+        if (now - settledAtNanos < 0) {
+            differing.keySet().removeIf(mine::containsMember);
+        }
+        if (!differing.isEmpty() && leadsMerges(mine)) {
+            merge(mine);
+        }
+        differing.clear();
+        return !outsiders.isEmpty();
+    }
+
+    private static Stream<Address> loadBalancers(View view) {
+        return Stream.of(view.getMembersRaw()).takeWhile(MemberAddress::isLoadBalancer);
+    }
+
+    private List<IpAddress> outsiders(View mine) {
+        List<IpAddress> outside = new ArrayList<>(addresses.get());
+        loadBalancers(mine)
+                .flatMap(address -> MemberAddress.decode(address).stream())
+                .forEach(member -> outside.remove(new IpAddress(member.address())));
+        outside.removeIf(at -> leadsIntoView.test(new InetSocketAddress(at.getIpAddress(), at.getPort())));
+        return outside;
+    }
+
+    /**
+     * Sends a hash of the members, followed by the view. The hash is needed because a join and a merge at the same time
+     * can produce two views with one id. Only load balancers send each other the list of members.
+     */
+    private void report(View mine, Address recipient) {
+        boolean withMembers = MemberAddress.isLoadBalancer(getAddress())
+                && (recipient instanceof IpAddress || MemberAddress.isLoadBalancer(recipient));
+        View sent = new View(mine.getViewId(), withMembers ? mine.getMembers() : List.of());
+        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(Integer.BYTES + sent.serializedSize());
+        try {
+            out.writeInt(mine.getMembers().hashCode());
+            sent.writeTo(out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        down(new BytesMessage(recipient, out.getBuffer())
+                .setFlag(Message.Flag.OOB)
+                .putHeader(getId(), MERGE3.MergeHeader.createViewResponse()));
+    }
+
+    @Override
+    public @Nullable Object up(Message message) {
+        if (message.getHeader(getId()) == null) {
+            return super.up(message);
+        }
+        try {
+            var in = new ByteArrayDataInputStream(message.getArray(), message.getOffset(), message.getLength());
+            int membersHash = in.readInt();
+            View theirs = new View();
+            theirs.readFrom(in);
+            received(message.getSrc(), theirs, membersHash);
+        } catch (IOException | ClassNotFoundException e) {
+            getLog().warn("%s sent a malformed view: %s", message.getSrc(), e);
         }
         return null;
     }
 
-    private static boolean isComplete(View view) {
-        return view.getViewId() != null && view.getCreator() != null && view.getMembersRaw() != null && view.size() > 0;
-    }
-
-    /**
-     * Handles a received view that differs from ours. Saves it for the next merge, leaving out any part that cannot be
-     * trusted.
-     */
-    private void compare(Address sender, View theirs, View mine) {
-        boolean restricted = rules.restricted(sender);
-        boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
-        boolean sameId = theirs.getViewId().equals(mine.getViewId());
-        if ((followsOneOfMine && (restricted || sameId)) || followsPredecessor(sender, theirs.getCreator(), mine)) {
-            view_rsps.add(sender, onlyItself(sender, theirs, mine));
-        } else if (!restricted || rules.plausible(theirs.getMembersRaw(), mine)) {
-            view_rsps.add(sender, theirs);
-        } else {
-            contactUnknownMembers(theirs);
+    private synchronized void received(Address sender, View theirs, int membersHash) {
+        View mine = view;
+        if (mine == null || (mine.equals(theirs) && mine.getMembers().hashCode() == membersHash)) {
+            return;
+        }
+        differing.put(sender, theirs);
+        recipients.add(sender);
+        if (MemberAddress.isLoadBalancer(sender)) {
+            // The sender's coordinator may not be a seed.
+            recipients.add(theirs.getCreator());
         }
     }
 
     /**
-     * When a split cluster reunites, members report which other members they know. Returns a substitute for a report
-     * that we do not trust. The substitute lets {@code member} rejoin without adding anyone else to the cluster.
+     * Returns whether this member is a coordinating load balancer. After an interrupted merge, load balancers can each
+     * take another for the coordinator. The one with the older view then leads.
      */
-    private static View onlyItself(Address member, View theirs, View mine) {
+    private boolean leadsMerges(View mine) {
         Address coordinator = mine.getCoord();
-        long id = theirs.getViewId().getId();
-        // JGroups identifies a view by its creator and a number. The new view has the same creator as our current one,
-        // so it needs a different number.
-        long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // A backend ignores a coordinator that it does not know, so the merge must contact this backend directly. We
-        // achieve that by listing the backend as the only member of its partition.
-        return !theirs.containsMember(coordinator)
-                        && MemberAddress.isLoadBalancer(coordinator)
-                        && !MemberAddress.isLoadBalancer(member)
-                ? View.create(coordinator, number, member)
-                : View.create(coordinator, number, coordinator, member);
+        View theirs = differing.get(coordinator);
+        boolean resigned = theirs != null && !coordinator.equals(theirs.getCreator()) && mine.compareTo(theirs) < 0;
+        return MemberAddress.isLoadBalancer(getAddress()) && (coordinator.equals(getAddress()) || resigned);
     }
 
-    /** Returns whether the rate limit allows an action now, and if so records the time. */
-    private static boolean due(AtomicLong lastTime) {
-        long now = System.nanoTime();
-        long last = lastTime.get();
-        return now - last >= TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS) && lastTime.compareAndSet(last, now);
-    }
-
-    private static AtomicLong longAgo() {
-        return new AtomicLong(System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
-    }
-
-    /**
-     * Contacts the unknown members in a peer's member list, to verify that they exist. We can then accept the list the
-     * next time that the peer sends it.
-     */
-    private void contactUnknownMembers(View theirs) {
-        if (!due(lastContact)) {
-            return;
-        }
-        rules.unproved(theirs, view).stream()
-                .limit(MAX_CONTACTED)
-                .forEach(member -> addressOf(member).ifPresent(this::report));
-        checkSoon();
-    }
-
-    private void report(Address to) {
-        if (to.equals(down_prot.down(new Event(Event.GET_PHYSICAL_ADDRESS, local_addr)))) {
-            return;
-        }
-        down_prot.down(new EmptyMessage(to)
-                .setFlag(Message.Flag.OOB)
-                .setFlag(Message.TransientFlag.DONT_LOOPBACK)
-                .putHeader(getId(), createInfo()));
-    }
-
-    private void checkSoon() {
-        if (checking.compareAndSet(false, true)) {
-            Future<?> check = timer.schedule(
-                    () -> {
-                        checking.set(false);
-                        if (view != null) {
-                            checkInconsistencies();
-                        }
-                    },
-                    SETTLE_MILLIS,
-                    TimeUnit.MILLISECONDS);
-            log.trace("%s: comparing views soon: %s", local_addr, check);
-        }
-    }
-
-    /** Reports at random intervals, so that members do not all report at the same time. */
-    private final class ReportTask implements TimeScheduler.Task {
-        private long reportedNanos = System.nanoTime();
-
-        @Override
-        public void run() {
-            long now = System.nanoTime();
-            boolean settled = unsettledReports.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
-            List<IpAddress> outsiders = settled ? outsiders() : List.of();
-            resting = settled && outsiders.isEmpty();
-            if (settled && now - reportedNanos < TimeUnit.MILLISECONDS.toNanos(SETTLED_MILLIS)) {
-                stopViewConsistencyChecker();
-                outsiders.forEach(PartitionMerger.this::report);
-            } else {
-                reportedNanos = now;
-                sendInfo();
+    private void merge(View mine) {
+        Map<Address, View> partitions = new HashMap<>();
+        differing.forEach((sender, theirs) -> {
+            boolean coordinates = sender.equals(theirs.getCreator());
+            if (coordinates && MemberAddress.isLoadBalancer(sender)) {
+                partitions.put(sender, theirs);
+            } else if (coordinates || mine.containsMember(theirs.getCreator())) {
+                // Given no members, JGroups asks the sender only about itself, and does not let it lead the merge.
+                partitions.put(sender, new View(sender, mine.getViewId().getId(), List.of()));
             }
-        }
-
-        @Override
-        public long nextInterval() {
-            return resting && unsettledReports.get() == 0 ? SETTLED_MILLIS : info_sender.nextInterval();
+        });
+        if (!partitions.isEmpty()) {
+            Address self = getAddress();
+            List<Address> selfFirst = Stream.concat(Stream.of(self), mine.getMembers().stream())
+                    .distinct()
+                    .toList();
+            partitions.put(self, new View(self, mine.getViewId().getId(), selfFirst));
+            getTransport().getTimer().execute(() -> up(new Event(Event.MERGE, partitions)));
         }
     }
 }

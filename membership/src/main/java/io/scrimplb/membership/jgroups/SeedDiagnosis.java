@@ -1,7 +1,9 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterProblem.Kind;
+import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.DialResult;
 import io.scrimplb.membership.transport.ProtocolVersions;
@@ -89,6 +91,21 @@ final class SeedDiagnosis {
      */
     synchronized void othersMissing(ResolvedSeeds seeds) {
         diagnose(seeds, 0);
+    }
+
+    /** Logs if a seed has named a coordinator that this member has failed to reach. Only the coordinator admits members. */
+    synchronized void coordinatorFound(Member coordinator) {
+        String address = AddressText.of(coordinator.address());
+        DialResult.Outcome outcome = dialResult.apply(coordinator.address()).outcome();
+        ClusterProblem problem = Kind.SEED_UNREACHABLE.of(
+                "the load balancer " + coordinator.name() + ", which admits new members, cannot be reached at "
+                        + address,
+                SILENT.hint());
+        if ((outcome == DialResult.Outcome.NO_ANSWER || outcome == DialResult.Outcome.CONNECTION_REFUSED)
+                && !problem.equals(logged.put(address, problem))) {
+            LOG.warn("{}; still trying", problem);
+            trouble.accept(problem);
+        }
     }
 
     /** Records that the search has succeeded or been abandoned. */

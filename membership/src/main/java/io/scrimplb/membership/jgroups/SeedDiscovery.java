@@ -31,7 +31,6 @@ import org.jgroups.protocols.PingData;
 import org.jgroups.protocols.PingHeader;
 import org.jgroups.protocols.TCPPING;
 import org.jgroups.stack.IpAddress;
-import org.jgroups.util.Bits;
 import org.jgroups.util.ByteArray;
 import org.jgroups.util.NameCache;
 import org.jgroups.util.Responses;
@@ -75,8 +74,6 @@ final class SeedDiscovery extends Discovery {
     private static final int MAX_REMEMBERED = 16;
 
     private static final long REMEMBERED_NANOS = TimeUnit.HOURS.toNanos(1);
-    /** Minimum size of an entry in a discovery response. */
-    private static final int MIN_PING_DATA_BYTES = 4;
 
     private final Role role;
     private final Supplier<ResolvedSeeds> seeds;
@@ -86,6 +83,9 @@ final class SeedDiscovery extends Discovery {
     private final Map<IpAddress, Long> remembered = new LinkedHashMap<>();
     private volatile boolean givenUp;
     private @Nullable String logged;
+
+    /** Whether a search has succeeded. JGroups searches again only if joining has failed. */
+    private boolean foundBefore;
 
     /**
      * Creates the protocol.
@@ -127,6 +127,10 @@ final class SeedDiscovery extends Discovery {
     @Override
     public Object down(Event event) {
         if (event.getType() == Event.VIEW_CHANGE) {
+            // The previous view may be older than the time for which addresses are remembered.
+            if (view != null) {
+                remember(view);
+            }
             remember(event.arg());
         }
         return super.down(event);
@@ -149,6 +153,12 @@ final class SeedDiscovery extends Discovery {
             Responses responses = super.findMembers(members, true, false, SEARCH_MILLIS);
             if (answered(responses, started)) {
                 diagnosis.searchEnded();
+                for (PingData found : responses) {
+                    if (foundBefore && found.isCoord()) {
+                        MemberAddress.decode(found.getAddress()).ifPresent(diagnosis::coordinatorFound);
+                    }
+                }
+                foundBefore = true;
                 return responses;
             }
             responses.done();
@@ -233,18 +243,6 @@ final class SeedDiscovery extends Discovery {
                     .setArray(payload);
             send(request);
         }
-    }
-
-    @Override
-    protected @Nullable List<PingData> readPingData(byte @Nullable [] buffer, int offset, int length) {
-        if (buffer == null || length < Integer.BYTES) {
-            return null;
-        }
-        // Validate this untrusted count, because JGroups allocates a list of that size.
-        int entries = Bits.readInt(buffer, offset);
-        return entries < 0 || entries > length / MIN_PING_DATA_BYTES
-                ? null
-                : super.readPingData(buffer, offset, length);
     }
 
     private void send(Message request) {

@@ -2,128 +2,92 @@ package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.MemberAddress;
-import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RemoteMember;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.FRAG2;
+import org.jgroups.protocols.FragHeader;
 import org.jgroups.protocols.PingHeader;
 import org.jgroups.protocols.TCPPING;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
-import org.jspecify.annotations.Nullable;
+import org.jgroups.protocols.pbcast.NAKACK2;
+import org.jgroups.protocols.pbcast.NakAckHeader2;
 
 /**
- * Decides which JGroups membership messages to accept, based on the sender's authenticated identity. Thread-safe.
+ * Decides which messages JGroups gets to see, by the role that the sender's certificate allows. Thread-safe.
  *
- * <p>No member may join or leave on behalf of another. Members that have only a join token are trusted less than those
- * that know the cluster secret. They may not introduce other members, and may act as coordinator only while the cluster
- * has no load balancer.
- *
- * <p>JGroups retransmits a rejected message, so the message can still be accepted after the membership has changed.
+ * <p>JGroups believes every member. Here, a backend may speak only to load balancers, and only about itself. Every
+ * entry of a view has therefore been authenticated by a load balancer.
  */
-final class SenderRules implements NettyTransport.Gate {
+final class SenderRules {
     private static final short DISCOVERY_ID = ClassConfigurator.getProtocolId(TCPPING.class);
-    private static final short GMS_ID = ClassConfigurator.getProtocolId(GMS.class);
+    private static final short MULTICAST_ID = ClassConfigurator.getProtocolId(NAKACK2.class);
+    private static final short VIEWS_ID = ClassConfigurator.getProtocolId(GMS.class);
+    private static final short FRAGMENTS_ID = ClassConfigurator.getProtocolId(FRAG2.class);
 
     private final Role own;
-    private final Predicate<Address> suspected;
-    private final Consumer<RemoteMember> whenConnected;
     private final LongAdder refused = new LongAdder();
-    private volatile @Nullable View view;
 
-    /**
-     * Creates the rules.
-     *
-     * @param own the role of this member
-     * @param suspected tests whether a member is currently suspected
-     * @param whenConnected called for every new connection
-     */
-    SenderRules(Role own, Predicate<Address> suspected, Consumer<RemoteMember> whenConnected) {
+    SenderRules(Role own) {
         this.own = own;
-        this.suspected = suspected;
-        this.whenConnected = whenConnected;
-    }
-
-    @Override
-    public void viewChanged(View next) {
-        view = next;
-    }
-
-    @Override
-    public void connected(RemoteMember peer) {
-        whenConnected.accept(peer);
-    }
-
-    @Override
-    public boolean suspects(RemoteMember peer) {
-        return suspected.test(peer.address());
     }
 
     long refusedMessages() {
         return refused.sum();
     }
 
-    @Override
-    public boolean accepts(RemoteMember from, Message message) {
-        if (from.restricted() && !acceptableToDiscovery(message)) {
+    /** Returns whether to accept a message, and removes from it what its sender may not claim. */
+    boolean admit(RemoteMember from, Message message) {
+        boolean admitted = from.role() == Role.LOAD_BALANCER
+                || (own == Role.LOAD_BALANCER && admitFromBackend(from.address(), message));
+        if (!admitted) {
             refused.increment();
-            return false;
         }
-        GmsHeader header = message.getHeader(GMS_ID);
-        if (header == null || allowed(from, header)) {
-            return true;
-        }
-        refused.increment();
-        return false;
+        return admitted;
     }
 
-    private boolean allowed(RemoteMember from, GmsHeader header) {
-        return switch (header.getType()) {
-            case GmsHeader.JOIN_REQ, GmsHeader.LEAVE_REQ -> from.address().equals(header.getMember());
-            case GmsHeader.VIEW_ACK, GmsHeader.MERGE_RSP, GmsHeader.GET_DIGEST_RSP, GmsHeader.GET_CURRENT_VIEW -> true;
-            case GmsHeader.JOIN_RSP -> !from.restricted();
-            case GmsHeader.LEAVE_RSP,
-                    GmsHeader.VIEW,
-                    GmsHeader.MERGE_REQ,
-                    GmsHeader.INSTALL_MERGE_VIEW,
-                    GmsHeader.CANCEL_MERGE,
-                    GmsHeader.GET_DIGEST_REQ,
-                    GmsHeader.INSTALL_DIGEST -> !from.restricted() || (own == Role.BACKEND && !seesLoadBalancer());
-            default -> false;
-        };
-    }
-
-    /**
-     * Filters a message from a member that has only a join token, and returns whether to accept it. Such a member could
-     * lie about other members' addresses. We therefore drop its discovery responses and empty its discovery requests.
-     */
-    private static boolean acceptableToDiscovery(Message message) {
-        PingHeader discovery = message.getHeader(DISCOVERY_ID);
-        if (discovery == null) {
-            return true;
-        }
-        if (discovery.type() != PingHeader.GET_MBRS_REQ) {
-            return false;
-        }
-        message.setArray(null, 0, 0);
-        return true;
-    }
-
-    private boolean seesLoadBalancer() {
-        View now = view;
-        if (now == null) {
-            return false;
-        }
-        for (Address member : now.getMembersRaw()) {
-            if (MemberAddress.isLoadBalancer(member) && !suspected.test(member)) {
-                return true;
+    private static boolean admitFromBackend(Address backend, Message message) {
+        if (message.getHeader(DISCOVERY_ID) instanceof PingHeader discovery) {
+            if (discovery.type() != PingHeader.GET_MBRS_REQ) {
+                return false;
             }
+            // JGroups would add the members named in the request to its own search results.
+            message.setArray(null, 0, 0);
         }
-        return false;
+        if (message.getHeader(MULTICAST_ID) instanceof NakAckHeader2 multicast
+                && multicast.getType() != NakAckHeader2.XMIT_REQ) {
+            return false;
+        }
+        // Such fragments contain a whole message, which would escape these rules.
+        if (message.getHeader(FRAGMENTS_ID) instanceof FragHeader fragment && fragment.needsDeserialization()) {
+            return false;
+        }
+        GmsHeader header = message.getHeader(VIEWS_ID);
+        return header == null
+                || switch (header.getType()) {
+                    case GmsHeader.JOIN_REQ, GmsHeader.LEAVE_REQ -> isSame(backend, header.getMember());
+                    case GmsHeader.MERGE_RSP -> !message.hasPayload() || listsOnly(backend, message);
+                    case GmsHeader.VIEW_ACK, GmsHeader.GET_DIGEST_RSP, GmsHeader.GET_CURRENT_VIEW -> true;
+                    default -> false;
+                };
+    }
+
+    private static boolean listsOnly(Address backend, Message answer) {
+        try {
+            View view = GMS._readViewAndDigest(answer.getArray(), answer.getOffset(), answer.getLength())
+                    .val1();
+            return view.size() == 1 && isSame(backend, view.getCoord());
+        } catch (Exception malformed) {
+            return false;
+        }
+    }
+
+    /** Compares the role, name and network address too, whereas {@code equals} compares only the id. */
+    private static boolean isSame(Address proved, Address claimed) {
+        return MemberAddress.decode(proved).equals(MemberAddress.decode(claimed));
     }
 }

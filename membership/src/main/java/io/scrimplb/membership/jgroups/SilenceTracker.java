@@ -75,8 +75,4 @@ final class SilenceTracker<M> {
         }
         return quiet;
     }
-
-    Map<M, ?> watched() {
-        return silences;
-    }
 }

@@ -2,8 +2,8 @@
  * Implements the cluster with JGroups, including discovery, failure detection and messaging. Start at {@link
  * io.scrimplb.membership.jgroups.JGroupsMembership}.
  *
- * <p>The {@code Bounded*} classes add input validation and memory limits to JGroups' protocols. They keep the original
- * protocol IDs, so the wire format is unchanged.
+ * <p>Load balancers connect to each other, and backends connect to load balancers. Only load balancers create the views
+ * that other members install; see {@code SenderRules}.
  *
  * <p>JGroups threads never wait for our code. {@code MembershipDispatcher} handles views and messages on its own
  * thread, and {@code SeedReader} reads seeds on another.

@@ -36,12 +36,12 @@ final class AllowedHeaders {
 
     static {
         allow(TCPPING.class, PingHeader::new);
-        allow(MERGE3.class, CheckedMergeHeader::new);
+        allow(MERGE3.class, MERGE3.MergeHeader::new);
         allow(FD_ALL3.class, HeartbeatHeader::new);
         allow(VERIFY_SUSPECT2.class, VERIFY_SUSPECT2.VerifyHeader::new);
         allow(NAKACK2.class, NakAckHeader2::new);
         allow(UNICAST3.class, UnicastHeader3::new);
-        allow(STABLE.class, CheckedStableHeader::new);
+        allow(STABLE.class, STABLE.StableHeader::new);
         allow(GMS.class, GMS.GmsHeader::new);
         allow(FRAG2.class, FragHeader::new);
     }
@@ -78,39 +78,5 @@ final class AllowedHeaders {
             headers[i] = header.setProtId(protocol);
         }
         return headers;
-    }
-
-    /**
-     * A stricter version of the header of MERGE3, the JGroups protocol that detects partitions. It rejects incoming
-     * INFO messages that lack a view ID, because they would break that detection.
-     */
-    private static final class CheckedMergeHeader extends MERGE3.MergeHeader {
-        @Override
-        public Supplier<? extends Header> create() {
-            return CheckedMergeHeader::new;
-        }
-
-        @Override
-        public void readFrom(DataInput in) throws IOException, ClassNotFoundException {
-            super.readFrom(in);
-            if (type == Type.INFO && (view_id == null || view_id.getCreator() == null)) {
-                throw new IOException("the merge report has no view id");
-            }
-        }
-    }
-
-    private static final class CheckedStableHeader extends STABLE.StableHeader {
-        @Override
-        public Supplier<? extends Header> create() {
-            return CheckedStableHeader::new;
-        }
-
-        @Override
-        public void readFrom(DataInput in) throws IOException, ClassNotFoundException {
-            super.readFrom(in);
-            if (view_id == null || view_id.getCreator() == null) {
-                throw new IOException("the stability message has no view id");
-            }
-        }
     }
 }

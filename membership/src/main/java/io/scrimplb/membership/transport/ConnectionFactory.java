@@ -3,11 +3,10 @@ package io.scrimplb.membership.transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.WriteBufferWaterMark;
-import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Creates connections and the Netty handlers that direct and relayed connections have in common. Runs on the event loop. */
+/** Creates the Netty pipeline of a connection. Runs on the event loop. */
 final class ConnectionFactory {
     /** Limits the output that is buffered for a peer that does not read. */
     private static final WriteBufferWaterMark WRITE_BUFFER = new WriteBufferWaterMark(2 * 1024 * 1024, 4 * 1024 * 1024);
@@ -17,7 +16,6 @@ final class ConnectionFactory {
     private final TlsHandshakes handshakes;
     private final Optional<TrustMonitor> trust;
     private final @Nullable Tunnels tunnels;
-    private final SendBudget budget = new SendBudget();
 
     /**
      * Creates the factory.
@@ -35,19 +33,6 @@ final class ConnectionFactory {
         this.handshakes = handshakes;
         this.trust = trust;
         this.tunnels = tunnels;
-    }
-
-    /**
-     * Creates a connection that uses no relay.
-     *
-     * @param target the address to dial, or null for an incoming connection
-     */
-    MemberConnection direct(@Nullable InetSocketAddress target) {
-        return new MemberConnection(connections.refusals(), new ConnectionWriter(budget), target, null);
-    }
-
-    MemberConnection relayed(RelayedChannel circuit) {
-        return new MemberConnection(connections.refusals(), new ConnectionWriter(budget), null, circuit);
     }
 
     void addHandlers(Channel channel, MemberConnection connection) {

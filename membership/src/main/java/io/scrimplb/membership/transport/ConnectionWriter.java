@@ -3,12 +3,9 @@ package io.scrimplb.membership.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
-import java.io.IOException;
-import java.nio.channels.ClosedChannelException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,37 +19,14 @@ final class ConnectionWriter {
     private static final int MAX_WAITING_BYTES = 2 * 1024 * 1024;
 
     /**
-     * The heap memory that Netty needs to track one unsent frame. For a short frame, this overhead is far larger than
-     * the frame itself.
-     */
-    static final int FRAME_OVERHEAD_BYTES = 256;
-
-    /**
      * A message that is waiting for the connection to open.
      *
      * @param to the intended recipient, or null for any member
      */
     record Waiting(@Nullable UUID to, byte[] message) {}
 
-    private final SendBudget budget;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private int waitingBytes;
-
-    /** Total size of the unsent messages, both in this writer's queue and in the channel's buffer. */
-    private final AtomicInteger unsentBytes = new AtomicInteger();
-
-    private volatile long bigMessageNanos;
-    private boolean failed;
-    private volatile long writtenNanos = System.nanoTime();
-
-    /**
-     * Creates a writer.
-     *
-     * @param budget the send budget shared by all connections
-     */
-    ConnectionWriter(SendBudget budget) {
-        this.budget = budget;
-    }
 
     /** Sends a control frame, even if the channel is not writable. Failures are reported through the pipeline. */
     void send(Channel channel, ControlMessage message) {
@@ -75,45 +49,13 @@ final class ConnectionWriter {
         return Frames.encode(channel.alloc(), Frames.CONTROL, bytes, 0, bytes.length);
     }
 
-    /** Sends a frame, or drops it and returns false if the peer is not reading. May be called on any thread. */
-    boolean send(Channel channel, byte kind, byte[] message, int offset, int length) {
-        int bytes = FRAME_OVERHEAD_BYTES + Frames.HEADER_BYTES + length;
-        if (!channel.isWritable() || !budget.enter(unsentBytes, bytes)) {
+    /** Sends a message, or drops it and returns false if the peer is not reading. May be called on any thread. */
+    boolean send(Channel channel, byte[] message, int offset, int length) {
+        if (!channel.isWritable()) {
             return false;
         }
-        writtenNanos = System.nanoTime();
-        if (length > BlackHoleDetector.SMALL_BYTES) {
-            bigMessageNanos = System.nanoTime();
-        }
-        channel.writeAndFlush(Frames.encode(channel.alloc(), kind, message, offset, length))
-                .addListener(done -> {
-                    budget.leave(unsentBytes, bytes);
-                    failed |= done.cause() instanceof IOException && !(done.cause() instanceof ClosedChannelException);
-                });
+        channel.writeAndFlush(Frames.encode(channel.alloc(), Frames.MESSAGE, message, offset, length));
         return true;
-    }
-
-    /**
-     * Returns whether writing a frame has failed with a socket error. Netty reports such errors only to the write's
-     * future, so the pipeline's handlers do not see them.
-     */
-    boolean hasFailed() {
-        return failed;
-    }
-
-    /**
-     * Returns the {@link System#nanoTime} at which a non-control frame was last written. May be called on any thread.
-     */
-    long writtenNanos() {
-        return writtenNanos;
-    }
-
-    /**
-     * Returns when the last large message was written, as a {@link System#nanoTime} value, or 0 if there has been none.
-     * May be called on any thread.
-     */
-    long bigMessageNanos() {
-        return bigMessageNanos;
     }
 
     /**
@@ -123,9 +65,7 @@ final class ConnectionWriter {
      * @return false if the queue is full and the message was dropped
      */
     boolean sendWhenOpen(@Nullable UUID to, byte[] message) {
-        if (waiting.size() >= MAX_WAITING
-                || waitingBytes + message.length > MAX_WAITING_BYTES
-                || !budget.enter(unsentBytes, message.length)) {
+        if (waiting.size() >= MAX_WAITING || waitingBytes + message.length > MAX_WAITING_BYTES) {
             return false;
         }
         waiting.add(new Waiting(to, message));
@@ -138,10 +78,10 @@ final class ConnectionWriter {
      * have answered, so messages for anyone else are dropped.
      */
     void sendWaiting(Channel channel, UUID member) {
-        releaseWaitingBytes();
+        waitingBytes = 0;
         for (Waiting next = waiting.poll(); next != null; next = waiting.poll()) {
             if (next.to() == null || next.to().equals(member)) {
-                send(channel, Frames.MESSAGE, next.message(), 0, next.message().length);
+                send(channel, next.message(), 0, next.message().length);
             }
         }
     }
@@ -157,12 +97,7 @@ final class ConnectionWriter {
 
     /** Drops the waiting messages. */
     void dropWaiting() {
-        releaseWaitingBytes();
-        waiting.clear();
-    }
-
-    private void releaseWaitingBytes() {
-        budget.leave(unsentBytes, waitingBytes);
         waitingBytes = 0;
+        waiting.clear();
     }
 }

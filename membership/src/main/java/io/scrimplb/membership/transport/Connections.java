@@ -23,12 +23,6 @@ final class Connections {
     /** Timeout for a new TCP connection to complete the handshake. */
     private static final long OPEN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /**
-     * Total memory allowed for partly received frames. Above this limit, only cluster members may leave a frame
-     * unfinished; other peers are disconnected.
-     */
-    private static final long MAX_PARTIAL_BYTES = 8L * 1024 * 1024;
-
     /** Receives messages and connection events. Methods are called on the event loop and must not block. */
     interface Events {
         /**
@@ -41,31 +35,23 @@ final class Connections {
         /** Called when a connection opens. The member may already have other connections. */
         void connected(RemoteMember member);
 
-        /** Called before {@link #disconnected} if a member's last connection broke without a goodbye message. */
-        void lost(RemoteMember member);
-
-        /** Called when a member's last connection has ended for any reason. */
-        void disconnected(RemoteMember member);
+        /**
+         * Called when a member's last connection has ended.
+         *
+         * @param orderly whether either side closed it deliberately
+         */
+        void disconnected(RemoteMember member, boolean orderly);
 
         /** Returns whether a member is in the cluster view. Connections to such members are kept open. */
         boolean isViewed(RemoteMember member);
-
-        /** Returns a member's advertised address, or null if the member is not in the cluster view. */
-        @Nullable
-        InetSocketAddress addressInView(UUID member);
-
-        /** Returns the advertised addresses of the other backends, in the order of the view. */
-        List<InetSocketAddress> backendsInView();
     }
 
     private final HandshakeLimit<MemberConnection> newcomers = new HandshakeLimit<>(MAX_NEWCOMERS);
     private final Set<MemberConnection> opening = new HashSet<>();
     private final OpenConnections open;
     private final DialAttempts dials = new DialAttempts();
-    private final LostMembers lost = new LostMembers();
     private final RefusalLog refusals = new RefusalLog();
     private final Runnable onOpening;
-    private long partialBytes;
     private volatile @Nullable Events events;
     private volatile boolean closing;
 
@@ -103,34 +89,8 @@ final class Connections {
         return open.with(member);
     }
 
-    /** Returns the newest open, non-relayed connection to a member, or null if there is none. */
-    @Nullable
-    MemberConnection directWith(UUID member) {
-        return open.directWith(member);
-    }
-
     boolean isEmpty() {
         return opening.isEmpty() && open.isEmpty();
-    }
-
-    List<MemberConnection> allOpen() {
-        return open.all();
-    }
-
-    /**
-     * Returns a member's advertised address, or null if the member is not in the cluster view. May be called on any
-     * thread.
-     */
-    @Nullable
-    InetSocketAddress addressInView(UUID member) {
-        Events to = events;
-        return to == null ? null : to.addressInView(member);
-    }
-
-    /** See {@link Events#backendsInView}. */
-    List<InetSocketAddress> backendsInView() {
-        Events to = events;
-        return to == null ? List.of() : to.backendsInView();
     }
 
     /**
@@ -145,10 +105,6 @@ final class Connections {
 
     RefusalLog refusals() {
         return refusals;
-    }
-
-    LostMembers lost() {
-        return lost;
     }
 
     DialAttempts dials() {
@@ -200,29 +156,13 @@ final class Connections {
         }
     }
 
-    /** Updates the total size of partially received frames. Pass a negative value to subtract. */
-    void addPartialBytes(int more) {
-        partialBytes += more;
-    }
-
-    boolean tooManyPartialBytes() {
-        return partialBytes > MAX_PARTIAL_BYTES;
-    }
-
     void closed(MemberConnection connection) {
         opening.remove(connection);
         newcomers.leave(connection);
         dials.closed(connection);
         Events to = events;
         if (open.remove(connection) && !closing && to != null) {
-            // Do not report the member as lost if the connection was relayed, because it may be the relay that failed.
-            if (!connection.orderly() && !connection.relayed()) {
-                if (to.isViewed(connection.peer())) {
-                    lost.add(connection.peer().id(), connection.wasReset());
-                }
-                to.lost(connection.peer());
-            }
-            to.disconnected(connection.peer());
+            to.disconnected(connection.peer(), connection.orderly());
         }
     }
 

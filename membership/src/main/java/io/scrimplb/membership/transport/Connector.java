@@ -2,8 +2,6 @@ package io.scrimplb.membership.transport;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
@@ -22,13 +20,11 @@ final class Connector {
     private final EventLoop loop;
     private final Connections connections;
     private final ConnectionFactory factory;
-    private final Relays relays;
 
-    Connector(EventLoop loop, Connections connections, ConnectionFactory factory, Relays relays) {
+    Connector(EventLoop loop, Connections connections, ConnectionFactory factory) {
         this.loop = loop;
         this.connections = connections;
         this.factory = factory;
-        this.relays = relays;
     }
 
     /**
@@ -48,7 +44,7 @@ final class Connector {
     }
 
     private MemberConnection connect(InetSocketAddress address, DialAttempts.Dial dial) {
-        MemberConnection connection = factory.direct(address);
+        MemberConnection connection = new MemberConnection(connections.refusals(), address);
         dial.connection = connection;
         connections.dialling(connection);
         new Bootstrap()
@@ -59,7 +55,7 @@ final class Connector {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        addHandlers(channel, connection);
+                        factory.addHandlers(channel, connection);
                     }
                 })
                 .connect(address)
@@ -90,46 +86,8 @@ final class Connector {
 
     /** Sets up a new, unauthenticated incoming connection. */
     void accepted(Channel channel) {
-        MemberConnection connection = factory.direct(null);
-        addHandlers(channel, connection);
-        connections.accepted(connection, ((InetSocketAddress) channel.remoteAddress()).getAddress());
-    }
-
-    private void addHandlers(Channel channel, MemberConnection connection) {
+        MemberConnection connection = new MemberConnection(connections.refusals(), null);
         factory.addHandlers(channel, connection);
-        channel.pipeline().addLast(new RelayHandler(connection));
-    }
-
-    /** Lets a TCP connection carry relayed connections. */
-    private final class RelayHandler extends ChannelInboundHandlerAdapter {
-        private final MemberConnection connection;
-
-        RelayHandler(MemberConnection connection) {
-            this.connection = connection;
-        }
-
-        @Override
-        public void channelRead(ChannelHandlerContext ctx, Object message) {
-            if (!(message instanceof FrameDecoder.RelayTraffic traffic)) {
-                ctx.fireChannelRead(message);
-            } else if (traffic.inTransit()) {
-                relays.forward(connection, traffic.frame()).ifPresent(Connector.this::dial);
-            } else {
-                relays.received(connection, traffic.frame());
-            }
-        }
-
-        @Override
-        public void channelInactive(ChannelHandlerContext ctx) {
-            if (connection.openedNanos() != 0
-                    && connections.directWith(connection.peer().id()) == null) {
-                relays.relayGone(connection.peer().id());
-            }
-        }
-
-        @Override
-        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            connection.failed(cause);
-        }
+        connections.accepted(connection, ((InetSocketAddress) channel.remoteAddress()).getAddress());
     }
 }

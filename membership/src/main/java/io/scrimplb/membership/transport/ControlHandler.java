@@ -117,7 +117,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             connection.failed(e);
             return;
         }
-        if (tunnels != null && !connection.relayed() && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
+        if (tunnels != null && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
             if (handshakes.isRevoked(proof)) {
                 connection.bad("a revoked member tried to open a tunnel");
             } else {
@@ -212,7 +212,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
 
     private void lockOut(ControlMessage.Self other, boolean expired) {
         VerifiedMember proved = proof;
-        if (proved != null && !connection.relayed()) {
+        if (proved != null) {
             var machine = new TrustPort.LockedOut(
                     proved.credential(),
                     other.name(),
@@ -256,7 +256,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
      * Returns whether the address that we connected to belongs to this host, or true if unsure. The peer may still be
      * on another machine, for example behind an SSH port forward.
      */
-    static boolean isOfThisHost(@Nullable InetAddress dialled) {
+    private static boolean isOfThisHost(@Nullable InetAddress dialled) {
         try {
             return dialled == null || dialled.isLoopbackAddress() || NetworkInterface.getByInetAddress(dialled) != null;
         } catch (SocketException e) {
@@ -265,11 +265,11 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the remote IP address of an existing direct connection to the member, or null if there is no such
+     * Returns the remote IP address of an existing connection to the member, or null if there is no such
      * connection.
      */
     private @Nullable InetAddress knownSource(UUID member) {
-        MemberConnection other = connections.directWith(member);
+        MemberConnection other = connections.with(member);
         return other == null ? null : other.peer().remote();
     }
 }

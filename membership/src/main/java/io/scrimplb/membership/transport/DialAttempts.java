@@ -18,9 +18,6 @@ final class DialAttempts {
     /** Maximum number of tracked addresses. */
     private static final int MAX_ADDRESSES = 4_096;
 
-    /** How long we remember that an address refused a connection, counted from when the next retry is due. */
-    private static final long REFUSAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();
     private final Map<InetSocketAddress, DialResult> results = new ConcurrentHashMap<>();
     private final Map<InetSocketAddress, UUID> members = new ConcurrentHashMap<>();
@@ -102,32 +99,6 @@ final class DialAttempts {
     MemberConnection openTo(InetSocketAddress address) {
         Dial dial = dials.get(address);
         return dial != null && dial.connection != null && dial.connection.open() ? dial.connection : null;
-    }
-
-    /**
-     * Returns whether connecting to the address has failed or is taking too long.
-     *
-     * @param beforeNanos the cutoff time. An unfinished attempt that started earlier is taking too long
-     */
-    boolean failing(InetSocketAddress address, long beforeNanos) {
-        Dial dial = dials.get(address);
-        if (dial == null) {
-            return false;
-        }
-        MemberConnection attempt = dial.connection;
-        return dial.failures > 0
-                || (attempt != null && attempt.connecting() && attempt.createdNanos() - beforeNanos < 0);
-    }
-
-    /**
-     * Returns whether the last attempt to connect ended with "connection refused". An old refusal does not count,
-     * because a process may have started listening at the address since.
-     */
-    boolean refuses(InetSocketAddress address) {
-        Dial dial = dials.get(address);
-        return dial != null
-                && result(address).outcome() == DialResult.Outcome.CONNECTION_REFUSED
-                && System.nanoTime() - dial.notBeforeNanos < REFUSAL_NANOS;
     }
 
     /** Records that the TCP connection is established but the peer has not responded yet. */

@@ -14,27 +14,8 @@ final class Frames {
     /** Maximum size of a message. A merged view of 1,000 members takes 180,000 bytes. */
     static final int MAX_MESSAGE_BYTES = 256 * 1024;
 
-    /**
-     * Maximum size of a message from a member that is still joining with a token. At that stage, the member only needs
-     * to send a join request.
-     */
-    static final int MAX_NEWCOMER_BYTES = 16 * 1024;
-
     static final byte CONTROL = 1;
     static final byte MESSAGE = 2;
-
-    /** An empty frame, which the peer answers with {@link #PONG}. */
-    static final byte PING = 3;
-
-    static final byte PONG = 4;
-
-    /**
-     * The two kinds of {@link RelayFrame}. {@code TO_RELAY} asks the receiver to forward the frame. {@code FROM_RELAY}
-     * marks a frame that the sender has forwarded.
-     */
-    static final byte TO_RELAY = 5;
-
-    static final byte FROM_RELAY = 6;
 
     private Frames() {}
 

@@ -88,11 +88,6 @@ public final class MemberAddress {
                 new InetSocketAddress(ip, port)));
     }
 
-    /** Returns whether an id belongs to a load balancer. */
-    static boolean isLoadBalancer(UUID id) {
-        return id.getMostSignificantBits() < 0;
-    }
-
     /** Returns whether an address belongs to a load balancer. Returns false if the address is not in this format. */
     public static boolean isLoadBalancer(Address address) {
         if (!(address instanceof ExtendedUUID extended)) {

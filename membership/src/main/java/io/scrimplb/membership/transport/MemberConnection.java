@@ -2,11 +2,9 @@ package io.scrimplb.membership.transport;
 
 import io.netty.channel.Channel;
 import io.netty.handler.codec.DecoderException;
-import io.scrimplb.membership.TokenBucket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -23,20 +21,6 @@ final class MemberConnection {
     /** Timeout for delivering the final control frame. */
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /**
-     * Some networks silently drop large packets. We suspect this if a peer stops responding within 15 seconds of a
-     * large message.
-     */
-    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(15);
-
-    /**
-     * Limits replies to pings and relay frames: a burst of 100, then 50 per second. Applies only if the peer joined
-     * with a token.
-     */
-    static final int ANSWER_BURST = 100;
-
-    static final long ANSWER_REFILL_MILLIS = 20;
-
     private enum State {
         OPENING,
         OPEN,
@@ -44,87 +28,46 @@ final class MemberConnection {
     }
 
     private final RefusalLog refusals;
-    private final ConnectionWriter writer;
+    private final ConnectionWriter writer = new ConnectionWriter();
     private final @Nullable InetSocketAddress target;
-    private final @Nullable RelayedChannel circuit;
-    private final Liveness liveness = new Liveness();
-    private final TokenBucket answers = new TokenBucket(ANSWER_BURST, ANSWER_REFILL_MILLIS);
     private final long createdNanos = System.nanoTime();
     private State state = State.OPENING;
     private @Nullable Channel channel;
     private volatile @Nullable RemoteMember peer;
     private DialResult result = DialResult.UNKNOWN;
+    private long readNanos = createdNanos;
     private long openedNanos;
     private long closedNanos;
     private boolean orderly;
-    private boolean ioFailed;
 
     /**
      * Creates a connection that is not open yet.
      *
-     * @param target the address that this member dials; null for an incoming or a relayed connection
-     * @param circuit the channel through the relay, or null for a direct connection
+     * @param target the address that this member dials; null for an incoming connection
      */
-    MemberConnection(
-            RefusalLog refusals,
-            ConnectionWriter writer,
-            @Nullable InetSocketAddress target,
-            @Nullable RelayedChannel circuit) {
+    MemberConnection(RefusalLog refusals, @Nullable InetSocketAddress target) {
         this.refusals = refusals;
-        this.circuit = circuit;
-        this.writer = writer;
         this.target = target;
     }
 
-    /** Returns the dialled address, or null for an incoming or relayed connection. */
+    /** Returns the dialled address, or null for an incoming connection. */
     @Nullable
     InetSocketAddress target() {
         return target;
     }
 
     boolean dialled() {
-        return circuit == null ? target != null : circuit.dialled();
+        return target != null;
     }
 
-    boolean relayed() {
-        return circuit != null;
+    /** Records that data was received. */
+    void markRead() {
+        readNanos = System.nanoTime();
     }
 
-    boolean isRelayedByLoadBalancer() {
-        return circuit != null && MemberAddress.isLoadBalancer(circuit.circuit().relay());
-    }
-
-    Liveness liveness() {
-        return liveness;
-    }
-
-    /** Sends a ping unless one is already outstanding. */
-    void ping(long now) {
-        if (liveness.beginPing(now)) {
-            send(Frames.PING, new byte[0]);
-        }
-    }
-
-    /**
-     * Returns whether another ping or relay frame from the peer may be answered. A peer that has only a join token is
-     * rate-limited, because it could otherwise flood us with these frames. Other peers are always answered.
-     */
-    boolean mayAnswer() {
-        return !peer().restricted() || answers.take(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-    }
-
-    /** Returns whether the connection ended with an I/O error, typically a TCP reset, rather than a normal close. */
-    boolean wasReset() {
-        return ioFailed || writer.hasFailed();
-    }
-
-    boolean writtenSinceRead() {
-        return writer.writtenNanos() - liveness.readNanos() > 0;
-    }
-
-    /** Returns whether the TCP connection is still being established. */
-    boolean connecting() {
-        return state == State.OPENING && (channel == null || !channel.isActive());
+    /** Returns the {@link System#nanoTime} at which data was last received. */
+    long readNanos() {
+        return readNanos;
     }
 
     boolean open() {
@@ -175,22 +118,13 @@ final class MemberConnection {
     /** Sends a message, or drops it and returns false if the peer is not reading. May be called on any thread. */
     boolean send(byte[] message, int offset, int length) {
         Channel out = channel;
-        return out != null && writer.send(out, Frames.MESSAGE, message, offset, length);
+        return out != null && writer.send(out, message, offset, length);
     }
 
     void send(ControlMessage message) {
         if (channel != null) {
             writer.send(channel, message);
         }
-    }
-
-    /**
-     * Sends a frame of the given kind, or drops it and returns false if the peer is not reading. May be called on any
-     * thread.
-     */
-    boolean send(byte kind, byte[] content) {
-        Channel out = channel;
-        return out != null && writer.send(out, kind, content, 0, content.length);
     }
 
     /**
@@ -211,19 +145,13 @@ final class MemberConnection {
     }
 
     /**
-     * Marks the connection as open after the handshake has identified the peer. A relayed connection is closed instead
-     * if {@code member} is not the peer that the relay announced.
+     * Marks the connection as open after the handshake has identified the peer.
      */
     void opened(RemoteMember member) {
-        if (circuit != null && !circuit.circuit().member().equals(member.id())) {
-            bad("the peer is not the member that the relay announced");
-            return;
-        }
         peer = member;
         state = State.OPEN;
         result = DialResult.of(DialResult.Outcome.MEMBER);
         openedNanos = System.nanoTime();
-        liveness.answered(openedNanos);
     }
 
     /** Tells the peer why it is refused, and closes the connection. */
@@ -294,7 +222,7 @@ final class MemberConnection {
         fail(result);
     }
 
-    /** Closes the connection because the peer took too long to complete the handshake or a frame. */
+    /** Closes the connection because the peer took too long to complete the handshake. */
     void timedOut(String what) {
         if (dialled() && state != State.OPEN) {
             fail(DialResult.of(DialResult.Outcome.NO_ANSWER));
@@ -333,7 +261,6 @@ final class MemberConnection {
         LOG.debug("the connection with {} failed: {}", remote(), cause.toString());
         if (state == State.OPEN && cause instanceof IOException) {
             // Close the connection without reporting the peer, because an I/O error is not a protocol violation.
-            ioFailed = true;
             fail(result);
         } else if (state == State.OPEN) {
             bad("unexpected error on an open connection: " + cause.getClass().getSimpleName());
@@ -385,21 +312,5 @@ final class MemberConnection {
     InetAddress local() {
         Channel out = channel;
         return out != null && out.localAddress() instanceof InetSocketAddress address ? address.getAddress() : null;
-    }
-
-    /**
-     * Returns the data needed to check whether the network drops this connection's large packets. Returns empty if no
-     * large message was sent recently.
-     */
-    Optional<BlackHoleDetector.Suspect> blackHoleSuspect(long now) {
-        long big = writer.bigMessageNanos();
-        boolean suspect = big != 0 && now - big < RECENT_NANOS;
-        Channel out = channel;
-        return suspect
-                        && out != null
-                        && out.localAddress() instanceof InetSocketAddress local
-                        && out.remoteAddress() instanceof InetSocketAddress remote
-                ? Optional.of(new BlackHoleDetector.Suspect(local, remote, liveness.readNanos()))
-                : Optional.empty();
     }
 }

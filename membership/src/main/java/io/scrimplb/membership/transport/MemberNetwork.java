@@ -4,7 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
@@ -41,6 +40,7 @@ public final class MemberNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
 
     private static final long CLOSE_MILLIS = 250;
+    private static final long SWEEP_MILLIS = 500;
     /**
      * How long the event loop may take to shut down. {@link #close} waits only briefly, and leaves the shutdown to
      * finish in the background.
@@ -57,7 +57,6 @@ public final class MemberNetwork implements AutoCloseable {
     private final ExtendedUUID address;
     private final Connections connections;
     private final Connector connector;
-    private final LinkMonitor links;
     private final @Nullable Tunnels tunnels;
     private final NetworkWatch watch;
     private final LongAdder unsent = new LongAdder();
@@ -89,9 +88,7 @@ public final class MemberNetwork implements AutoCloseable {
                 credentials == null ? null : new Tunnels(credentials, handshakes, trust.orElseThrow(), connections);
         JoinPolicy policy = new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC());
         ConnectionFactory factory = new ConnectionFactory(connections, policy, handshakes, trust, tunnels);
-        Relays relays = new Relays(loop, connections, factory);
-        this.connector = new Connector(loop, connections, factory, relays);
-        this.links = new LinkMonitor(spec.role(), loop, connections, connector, relays);
+        this.connector = new Connector(loop, connections, factory);
         // Start accepting only now, because connections need all the fields above.
         server.config().setAutoRead(true);
         this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
@@ -103,7 +100,7 @@ public final class MemberNetwork implements AutoCloseable {
      * connections to monitor.
      */
     private void scheduleSweeps(boolean isAlone) {
-        long millis = LinkMonitor.CHECK_MILLIS * (isAlone ? watch.sweepsPerCheckWhenAlone() : 1);
+        long millis = SWEEP_MILLIS * (isAlone ? watch.sweepsPerCheckWhenAlone() : 1);
         Future<?> previous = sweeps;
         sweeps = loop.scheduleWithFixedDelay(this::sweep, millis, millis, TimeUnit.MILLISECONDS);
         alone = isAlone;
@@ -123,7 +120,6 @@ public final class MemberNetwork implements AutoCloseable {
             long now = System.nanoTime();
             connections.sweep(now);
             trust.ifPresent(monitor -> monitor.sweep(now));
-            links.check();
             boolean isAlone = !afterSweep.getAsBoolean()
                     && connections.isEmpty()
                     && (trust.isEmpty() || trust.get().isIdle());
@@ -140,40 +136,34 @@ public final class MemberNetwork implements AutoCloseable {
 
     /**
      * Sets a task to run twice a second on the event loop, or less often while this member is alone. The task must not
-     * block, and must return whether the cluster has other members.
+     * block, and must return whether it has other members to watch or search for.
      */
     public void onSweep(BooleanSupplier task) {
         afterSweep = task;
     }
 
-    /**
-     * Returns how many milliseconds a member may be silent before a heartbeat is requested. Must be called on the event
-     * loop.
-     */
-    public long quietMillis(Address member) {
-        return member instanceof org.jgroups.util.UUID id ? links.quietMillis(MemberAddress.uuid(id)) : 0;
+    /** Returns whether a member has an open connection. */
+    public boolean isConnected(Address member) {
+        return connectionWith(member) != null;
     }
 
-    /**
-     * When our connection to a member breaks, another member may still be able to reach it. Returns whether we are
-     * still waiting to find out.
-     */
-    public boolean awaitsRelay(Address member) {
-        return member instanceof org.jgroups.util.UUID id && links.awaitsRelay(MemberAddress.uuid(id));
-    }
-
-    /** Tests the link to a member that has not answered a heartbeat request. Must be called on the event loop. */
-    public void missedHeartbeat(Address member) {
-        if (member instanceof org.jgroups.util.UUID id) {
-            links.testLink(MemberAddress.uuid(id));
+    /** Closes a member's connection if nothing has arrived on it for {@code millis}. Must be called on the event loop. */
+    public void closeIfSilent(Address member, long millis) {
+        MemberConnection connection = connectionWith(member);
+        if (connection != null && System.nanoTime() - connection.readNanos() > TimeUnit.MILLISECONDS.toNanos(millis)) {
+            connection.closeOrderly();
         }
     }
 
-    /** Returns whether an earlier connection to this address reached a current cluster member, possibly ourselves. */
+    private @Nullable MemberConnection connectionWith(Address member) {
+        return member instanceof org.jgroups.util.UUID id ? connections.with(MemberAddress.uuid(id)) : null;
+    }
+
+    /** Returns whether this address last led to ourselves, or to a member of the view that is still connected. */
     public boolean leadsIntoView(InetSocketAddress at) {
         UUID member = connections.dials().memberAt(at);
-        return dialResult(at).outcome() == DialResult.Outcome.ITSELF
-                || (member != null && connections.addressInView(member) != null);
+        RemoteMember peer = member == null ? null : peer(member);
+        return dialResult(at).outcome() == DialResult.Outcome.ITSELF || (peer != null && connections.isViewed(peer));
     }
 
     /**
@@ -258,21 +248,6 @@ public final class MemberNetwork implements AutoCloseable {
         return connection == null ? null : connection.peer();
     }
 
-    /** Returns the members of the view that are reachable only through a relay. */
-    public List<BrokenLink> brokenLinks() {
-        return links.brokenLinks();
-    }
-
-    /**
-     * Sets the timing for detecting broken connections.
-     *
-     * @param intervalMillis the heartbeat interval
-     * @param timeoutMillis how long a member may be silent before it is suspected
-     */
-    public void setHeartbeats(long intervalMillis, long timeoutMillis) {
-        links.setHeartbeats(intervalMillis, timeoutMillis);
-    }
-
     /** Returns the number of connections refused or closed for invalid input. */
     public long refusedConnections() {
         return connections.refusals().count();
@@ -326,13 +301,18 @@ public final class MemberNetwork implements AutoCloseable {
      * sent.
      *
      * @param to the recipient's ID, or null to accept any member at the given address
+     * @param at the address to connect to, or null to use only an open connection
      */
-    void send(@Nullable UUID to, InetSocketAddress at, byte[] message, int offset, int length) {
+    void send(@Nullable UUID to, @Nullable InetSocketAddress at, byte[] message, int offset, int length) {
         MemberConnection connection = to == null ? null : connections.with(to);
         if (connection != null) {
             if (!connection.send(message, offset, length)) {
                 unsent.increment();
             }
+            return;
+        }
+        if (at == null) {
+            unsent.increment();
             return;
         }
         byte[] copy = new byte[length];
@@ -379,9 +359,6 @@ public final class MemberNetwork implements AutoCloseable {
             return;
         }
         MemberConnection dialled = connector.dial(at);
-        if (to != null) {
-            links.unconnected(to, at);
-        }
         if (dialled == null || !dialled.sendWhenOpen(to, message)) {
             unsent.increment();
         }

@@ -5,13 +5,13 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import org.jgroups.Address;
 import org.jgroups.Event;
 import org.jgroups.Message;
@@ -21,12 +21,8 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.TP;
-import org.jgroups.protocols.UNICAST3;
-import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.stack.DiagnosticsHandler;
 import org.jgroups.stack.IpAddress;
-import org.jgroups.util.MaxOneThreadPerSender;
-import org.jgroups.util.MessageBatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,25 +30,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>JGroups normally asks the cluster for a member's IP address, and an attacker could give a false answer. We avoid
  * that lookup by making the IP address and port part of each member's JGroups address.
+ *
+ * <p>Only load balancers are dialled. A backend may be behind NAT, and could name any machine's port as its address.
  */
 public final class NettyTransport extends TP {
-    /** Decides which messages JGroups gets to see. */
-    public interface Gate {
-        /** Returns whether the sender is allowed to send this message. Called on the event loop; must not block. */
-        boolean accepts(RemoteMember from, Message message);
-
-        /** Returns whether the member is currently suspected. Called on the event loop; must not block. */
-        boolean suspects(RemoteMember member);
-
-        /** Called after a view has been installed. */
-        void viewChanged(View view);
-
-        /** Called on the event loop when a connection opens, possibly from a new address. Must not block. */
-        void connected(RemoteMember member);
-    }
-
-    /** Delay before a disconnected member's state is discarded, so that its last messages can be processed. */
-    private static final long FORGET_MILLIS = 2_000;
 
     /** Update interval of JGroups' coarse clock, which is used only for timeouts of several minutes. */
     private static final long CLOCK_MILLIS = 10_000;
@@ -60,14 +41,20 @@ public final class NettyTransport extends TP {
     private static final short HEARTBEAT_ID = ClassConfigurator.getProtocolId(FD_ALL3.class);
 
     private final MemberNetwork network;
-    private final Gate gate;
-    private final ReceiveBudget budget = new ReceiveBudget(System::nanoTime);
-    private final LongAdder overflowed = new LongAdder();
-    private final Map<UUID, InetSocketAddress> viewed = new ConcurrentHashMap<>();
-    private volatile List<InetSocketAddress> otherBackends = List.of();
+    private final BiPredicate<RemoteMember, Message> gate;
+    private final Consumer<RemoteMember> whenConnected;
+    private final Set<UUID> viewed = ConcurrentHashMap.newKeySet();
     private volatile boolean started;
 
-    public NettyTransport(MemberNetwork network, Gate gate) {
+    /**
+     * Creates the transport. Both callbacks run on the event loop and must not block.
+     *
+     * @param gate decides which received messages JGroups gets to see
+     * @param whenConnected called for each connection that opens
+     */
+    public NettyTransport(
+            MemberNetwork network, BiPredicate<RemoteMember, Message> gate, Consumer<RemoteMember> whenConnected) {
+        this.whenConnected = whenConnected;
         this.network = network;
         this.gate = gate;
         setId(ClassConfigurator.getProtocolId(TCP.class));
@@ -132,16 +119,20 @@ public final class NettyTransport extends TP {
 
     @Override
     protected void sendTo(Address to, byte[] data, int offset, int length) throws Exception {
-        InetSocketAddress address = networkAddress(to);
-        if (address != null && to instanceof org.jgroups.util.UUID id) {
-            network.send(MemberAddress.uuid(id), address, data, offset, length);
-        } else {
-            super.sendTo(to, data, offset, length);
+        if (to instanceof org.jgroups.util.UUID id) {
+            InetSocketAddress dialled = MemberAddress.isLoadBalancer(to) ? networkAddress(to) : null;
+            network.send(MemberAddress.uuid(id), dialled, data, offset, length);
+        } else if (to instanceof PhysicalAddress seed) {
+            sendUnicast(seed, data, offset, length);
         }
     }
 
     @Override
     protected void sendToAll(byte[] data, int offset, int length) throws Exception {
+        if (!MemberAddress.isLoadBalancer(local_addr)) {
+            // Only views are sent to all members, and nobody accepts a view from a backend.
+            return;
+        }
         Collection<Address> all;
         synchronized (members) {
             all = new ArrayList<>(members);
@@ -153,76 +144,22 @@ public final class NettyTransport extends TP {
         }
     }
 
-    /**
-     * Returns whether a member that just disconnected might still be reachable through another member. May be called on
-     * any thread.
-     */
-    public boolean awaitsRelay(Address member) {
-        return viewed.size() > 2 && network.awaitsRelay(member);
-    }
-
-    /** Returns the number of messages dropped because the receive queue was full. May be called on any thread. */
-    public long overflowedMessages() {
-        return overflowed.sum();
-    }
-
-    @Override
-    public void passMessageUp(Message message, boolean matchCluster, boolean multicast, boolean discardOwn) {
-        Address from = message.getSrc();
-        int bytes = SafeMessages.payloadBytes(message);
-        boolean urgent = message.isFlagSet(Message.Flag.OOB);
-        try {
-            super.passMessageUp(message, matchCluster, multicast, discardOwn);
-        } finally {
-            done(from, bytes);
-            if (urgent && from instanceof org.jgroups.util.UUID id && !from.equals(local_addr)) {
-                budget.leaveUrgent(MemberAddress.uuid(id));
-            }
-        }
-    }
-
-    @Override
-    public void passBatchUp(MessageBatch batch, boolean matchCluster, boolean discardOwn) {
-        Address from = batch.sender();
-        // Record the sizes now, because the protocols remove messages from the batch.
-        int[] bytes = batch.stream().mapToInt(SafeMessages::payloadBytes).toArray();
-        try {
-            super.passBatchUp(batch, matchCluster, discardOwn);
-        } finally {
-            for (int each : bytes) {
-                done(from, each);
-            }
-        }
-    }
-
-    private void done(@Nullable Address from, int bytes) {
-        if (from instanceof org.jgroups.util.UUID id && !from.equals(local_addr)) {
-            budget.leave(MemberAddress.uuid(id), bytes);
-        }
-    }
-
     private void viewChanged(View view, boolean settled) {
-        Map<UUID, InetSocketAddress> now = new HashMap<>();
-        List<InetSocketAddress> backends = new ArrayList<>();
+        Set<UUID> now = new HashSet<>();
         for (Address member : view.getMembers()) {
             InetSocketAddress at = networkAddress(member);
             if (at != null && member instanceof org.jgroups.util.UUID id) {
                 // Add the address to JGroups' cache, where the other protocols look it up.
                 addPhysicalAddressToCache(member, new IpAddress(at));
-                now.put(MemberAddress.uuid(id), at);
-                if (!MemberAddress.isLoadBalancer(member) && !member.equals(local_addr)) {
-                    backends.add(at);
-                }
+                now.add(MemberAddress.uuid(id));
             }
         }
-        viewed.putAll(now);
-        otherBackends = backends;
+        viewed.addAll(now);
         if (settled) {
-            List<UUID> gone = new ArrayList<>(viewed.keySet());
-            gone.removeAll(now.keySet());
+            List<UUID> gone = new ArrayList<>(viewed);
+            gone.removeAll(now);
             gone.forEach(viewed::remove);
             network.left(gone);
-            gate.viewChanged(view);
         }
     }
 
@@ -239,102 +176,35 @@ public final class NettyTransport extends TP {
                 return;
             }
             message.setDest(MessageCodec.isMulticast(frame) ? null : local_addr);
-            if (!gate.accepts(from, message)) {
+            if (!gate.test(from, message)) {
                 return;
             }
-            if (message.getNumHeaders() == 1
-                    && message.getHeader(HEARTBEAT_ID) != null
-                    && !message.hasPayload()
-                    && !gate.suspects(from)) {
-                // Handle the heartbeat on the event loop, to avoid waking another thread. A heartbeat from a suspected
-                // member takes the slow path, because clearing the suspicion could block.
+            if (message.getNumHeaders() == 1 && message.getHeader(HEARTBEAT_ID) != null && !message.hasPayload()) {
+                // Handle the heartbeat on the event loop, to avoid waking another thread.
                 up_prot.up(message);
                 return;
             }
-            int bytes = SafeMessages.payloadBytes(message);
-            if (!budget.enter(from.id(), from.restricted(), bytes)) {
-                overflowed.increment();
-                return;
-            }
-            boolean urgent = message.isFlagSet(Message.Flag.OOB);
-            if (urgent && !budget.enterUrgent(from.id())) {
-                // The sender has too many urgent messages in progress, so queue this one normally. Each urgent message
-                // gets its own thread, so one sender could otherwise occupy all threads.
-                message.clearFlag(Message.Flag.OOB);
-                urgent = false;
-            }
-            if (!msg_processing_policy.process(message, urgent) && urgent) {
-                // JGroups had no free thread and dropped this urgent message. Stop counting it against the sender's
-                // limits on messages and bytes in progress.
-                budget.leaveUrgent(from.id());
-                budget.leave(from.id(), bytes);
-            }
+            msg_processing_policy.process(message, message.isFlagSet(Message.Flag.OOB));
             msg_stats.received(message);
         }
 
         @Override
         public void connected(RemoteMember peer) {
-            gate.connected(peer);
-            if (started && viewed.containsKey(peer.id())) {
-                // The new connection proves that this member is alive. Tell JGroups, because its own liveness check may
-                // have been lost with the old connection.
-                VERIFY_SUSPECT2 verification = getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
-                thread_pool.execute(() -> verification.unsuspect(peer.address()));
-            }
+            whenConnected.accept(peer);
         }
 
         @Override
-        public void disconnected(RemoteMember peer) {
-            budget.forget(peer.id());
-            if (!started || viewed.containsKey(peer.id())) {
-                return;
+        public void disconnected(RemoteMember peer, boolean orderly) {
+            // A backend also reacts to a goodbye, because nobody sends it a new view when the last load balancer
+            // leaves.
+            if (started && isViewed(peer) && (!orderly || !MemberAddress.isLoadBalancer(local_addr))) {
+                up_prot.up(new Event(Event.SUSPECT, List.of(peer.address())));
             }
-            // JGroups discards a peer's state only when the cluster view changes. This peer is not in the view, so its
-            // departure causes no such change, and we must clean up ourselves.
-            getTimer().schedule(() -> forget(peer), FORGET_MILLIS, TimeUnit.MILLISECONDS);
-        }
-
-        private void forget(RemoteMember peer) {
-            if (!started || viewed.containsKey(peer.id()) || network.peer(peer.id()) != null) {
-                return;
-            }
-            UNICAST3 unicast = getProtocolStack().findProtocol(UNICAST3.class);
-            if (unicast != null) {
-                unicast.removeSendConnection(peer.address());
-                unicast.removeReceiveConnection(peer.address());
-            }
-            if (msg_processing_policy instanceof MaxOneThreadPerSender queues) {
-                synchronized (members) {
-                    queues.viewChange(new ArrayList<>(members));
-                }
-            }
-        }
-
-        @Override
-        public void lost(RemoteMember peer) {
-            if (!started || !viewed.containsKey(peer.id())) {
-                return;
-            }
-            Event suspect = new Event(Event.SUSPECT, List.of(peer.address()));
-            Runnable tell = () -> up_prot.up(suspect);
-            if (!thread_pool.execute(tell)) {
-                getThreadFactory().newThread(tell, "scrimp-suspect").start();
-            }
-        }
-
-        @Override
-        public @Nullable InetSocketAddress addressInView(UUID member) {
-            return viewed.get(member);
-        }
-
-        @Override
-        public List<InetSocketAddress> backendsInView() {
-            return otherBackends;
         }
 
         @Override
         public boolean isViewed(RemoteMember peer) {
-            return viewed.containsKey(peer.id());
+            return viewed.contains(peer.id());
         }
     }
 }

@@ -4,9 +4,7 @@ import io.netty.channel.EventLoop;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -19,13 +17,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects two silent network faults: the loss of a local address, and a path that drops large packets. The checks run
- * on their own thread, because they are slow on a host with many interfaces or connections.
+ * Detects the loss of a local address, which no connection reports. The check runs on its own thread, because it is slow
+ * on a host with many interfaces.
  */
 final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
-    /** The number of {@code sweep} calls per network check while nothing looks wrong. */
+    /** The number of {@code sweep} calls per network check. */
     private static final int CALM_SWEEPS = 4;
 
     /** With no connections or listen addresses to watch, the network is checked only once per 20 sweep intervals. */
@@ -36,7 +34,6 @@ final class NetworkWatch implements AutoCloseable {
     private final LostAddresses connected = new LostAddresses(HostAddresses::has);
     private final LostAddresses listening = new LostAddresses(HostAddresses::has);
     private final Set<InetAddress> listenAddresses;
-    private final BlackHoleDetector blackHoles = new BlackHoleDetector();
     private final AtomicBoolean checking = new AtomicBoolean();
     private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
         Thread created = new Thread(task, "scrimp-paths");
@@ -100,8 +97,7 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     /**
-     * Starts a background check for network faults, such as a lost IP address, if a check is due. An unanswered ping
-     * brings the check forward, so that we can reconnect before being declared dead. Must be called on the event loop.
+     * Starts a background check if one is due. Must be called on the event loop.
      *
      * @param overdue true to force a check after a long pause between calls; see {@link #sweepsPerCheckWhenAlone}
      */
@@ -109,24 +105,20 @@ final class NetworkWatch implements AutoCloseable {
         if (listenAddresses.isEmpty() && checked.isEmpty() && connections.isEmpty()) {
             return;
         }
-        long now = System.nanoTime();
         Set<InetAddress> used = new HashSet<>();
-        List<BlackHoleDetector.Suspect> suspects = new ArrayList<>();
         boolean due = ++sweeps >= CALM_SWEEPS || overdue;
         for (MemberConnection connection : connections.all()) {
             InetAddress address = connection.local();
             if (address != null) {
                 used.add(address);
             }
-            connection.blackHoleSuspect(now).ifPresent(suspects::add);
-            due |= connection.liveness().silentSincePing();
         }
-        due |= !used.equals(checked) || (!suspects.isEmpty() && sweeps > 1);
+        due |= !used.equals(checked);
         if (due && checking.compareAndSet(false, true)) {
             sweeps = 0;
             checked = used;
             try {
-                thread.execute(() -> check(used, suspects));
+                thread.execute(() -> check(used));
             } catch (RejectedExecutionException | OutOfMemoryError e) {
                 checking.set(false);
             }
@@ -146,7 +138,7 @@ final class NetworkWatch implements AutoCloseable {
         trouble = next;
     }
 
-    private void check(Set<InetAddress> used, List<BlackHoleDetector.Suspect> suspects) {
+    private void check(Set<InetAddress> used) {
         try {
             Set<InetAddress> lost = connected.check(used);
             if (!lost.isEmpty()) {
@@ -163,7 +155,6 @@ final class NetworkWatch implements AutoCloseable {
                                 + " address or restart the load balancer"));
             }
 
-            blackHoles.check(suspects).forEach(this::report);
         } catch (RejectedExecutionException e) {
             LOG.debug("skipped the network check", e);
         } catch (RuntimeException e) {

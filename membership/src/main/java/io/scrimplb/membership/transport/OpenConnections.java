@@ -18,17 +18,13 @@ import org.jspecify.annotations.Nullable;
  * have two. Each member then accepts messages from both connections, but sends only on the newer connection.
  */
 final class OpenConnections {
-    /** Maximum number of connected members that are not in the view, such as joining members. */
-    private static final int MAX_STRANGERS = 512;
     /**
      * Maximum number of connections per member. This allows for one in each direction, one that has died unnoticed, and
      * one spare.
      */
     private static final int MAX_OF_ONE = 4;
-    /** Timeout for receiving a complete frame. */
-    private static final long FRAME_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** Idle timeout for a connection to a member outside the view. */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(15);
     /** How long duplicate connections to a member are tolerated. */
     private static final long DOUBLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -54,18 +50,6 @@ final class OpenConnections {
         return newest.get(member);
     }
 
-    /** Returns the newest open, non-relayed connection to a member, or null if there is none. */
-    @Nullable
-    MemberConnection directWith(UUID member) {
-        MemberConnection direct = null;
-        for (MemberConnection connection : open.getOrDefault(member, List.of())) {
-            if (connection.open() && !connection.relayed()) {
-                direct = connection;
-            }
-        }
-        return direct;
-    }
-
     /**
      * Returns a connection to the member at the given advertised address, or null if there is none. Members that joined
      * with a token are not fully trusted, and are ignored to prevent address spoofing.
@@ -83,9 +67,6 @@ final class OpenConnections {
 
     void add(MemberConnection connection) {
         UUID member = connection.peer().id();
-        if (open.size() >= MAX_STRANGERS && !open.containsKey(member)) {
-            evictStranger();
-        }
         List<MemberConnection> connections = open.computeIfAbsent(member, id -> new ArrayList<>(1));
         if (connections.size() >= MAX_OF_ONE) {
             connections.remove(0).closeOrderly();
@@ -139,9 +120,6 @@ final class OpenConnections {
         for (MemberConnection connection : all()) {
             if (connection.overdue(now)) {
                 connection.abort();
-            } else if (connection.liveness().partialFrameNanos() != 0
-                    && now - connection.liveness().partialFrameNanos() > FRAME_NANOS) {
-                connection.timedOut("timed out waiting for the rest of a frame");
             } else if (isSpare(connection, now) || isForgotten(connection, now)) {
                 connection.closeOrderly();
             }
@@ -160,7 +138,7 @@ final class OpenConnections {
         for (MemberConnection other : open.getOrDefault(member, List.of())) {
             boolean stays =
                     other.dialled() ? other.openedNanos() - connection.openedNanos() > 0 : own.compareTo(member) > 0;
-            if (other != connection && other.open() && other.relayed() == connection.relayed() && stays) {
+            if (other != connection && other.open() && stays) {
                 return true;
             }
         }
@@ -168,26 +146,6 @@ final class OpenConnections {
     }
 
     private boolean isForgotten(MemberConnection connection, long now) {
-        return now - connection.liveness().readNanos() > IDLE_NANOS && !viewed.test(connection.peer());
-    }
-
-    /** If too many members outside the view are connected, disconnects the member that has been idle the longest. */
-    private void evictStranger() {
-        MemberConnection longest = null;
-        int strangers = 0;
-        for (MemberConnection connection : newest.values()) {
-            if (!viewed.test(connection.peer())) {
-                strangers++;
-                if (longest == null
-                        || connection.liveness().readNanos()
-                                        - longest.liveness().readNanos()
-                                < 0) {
-                    longest = connection;
-                }
-            }
-        }
-        if (strangers >= MAX_STRANGERS && longest != null) {
-            longest.closeOrderly();
-        }
+        return now - connection.readNanos() > IDLE_NANOS && !viewed.test(connection.peer());
     }
 }

@@ -12,10 +12,9 @@ import org.jgroups.Version;
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
     /**
-     * The supported cluster protocol versions. Do not add version 3: its load balancers may let clients forge the
-     * trusted {@code Scrimp-Cgi} header.
+     * The supported cluster protocol versions.
      */
-    public static final ProtocolVersions OWN = new ProtocolVersions(4, 4, Version.printVersion());
+    public static final ProtocolVersions OWN = new ProtocolVersions(5, 5, Version.printVersion());
 
     boolean compatibleWith(ProtocolVersions other) {
         return least <= other.greatest

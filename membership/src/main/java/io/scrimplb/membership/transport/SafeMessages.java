@@ -83,17 +83,6 @@ public final class SafeMessages extends MessageFactory {
     }
 
     /**
-     * Returns the size of a message's payload in bytes. Returns 0 for an outgoing message whose payload is an object,
-     * since its size is unknown until it is serialized.
-     */
-    static int payloadBytes(Message message) {
-        if (message instanceof ProtocolObject object) {
-            return object.bytes;
-        }
-        return message.hasArray() ? message.getLength() : 0;
-    }
-
-    /**
      * Reads the flags and headers. Addresses are taken from the connection, so a message that contains its own
      * addresses is rejected.
      */
@@ -158,12 +147,9 @@ public final class SafeMessages extends MessageFactory {
          */
         private static final int MAX_REQUESTED = 16 * 1024;
 
-        private int bytes;
-
         @Override
         public void readFrom(DataInput in) throws IOException, ClassNotFoundException {
             headers = readHeaders(this, in);
-            bytes = remaining(in);
             readPayload(in);
         }
 

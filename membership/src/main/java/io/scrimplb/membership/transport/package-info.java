@@ -10,13 +10,10 @@
  * <li>Control frames contain JSON. The connecting side sends "hello" and receives "welcome" or "refused". A "goodbye"
  * precedes a deliberate close.
  * <li>Message frames contain one JGroups message each. The connection implies the sender and the recipient.
- * <li>Ping frames test an idle connection.
- * <li>Relay frames carry traffic for two members that cannot reach each other directly.
  * </ul>
  *
  * <p>{@code MemberConnection} holds one connection's state, and {@code Connections} lists all connections. {@code
- * ConnectionFactory} builds the Netty pipelines. {@code Connector} opens direct connections, {@code Relays} opens
- * relayed connections, and {@code LinkMonitor} decides which kind to use.
+ * ConnectionFactory} builds the Netty pipelines. {@code Connector} opens and accepts connections.
  *
  * <p>All input is untrusted. Handshakes are limited in number, duration and size. Every length field is checked, and a
  * malformed frame closes the connection.

@@ -7,7 +7,11 @@ import io.scrimplb.membership.transport.SafeMessages;
 import java.util.ArrayList;
 import java.util.List;
 import org.jgroups.Lifecycle;
+import org.jgroups.protocols.FRAG2;
+import org.jgroups.protocols.UNICAST3;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.STABLE;
 import org.jgroups.util.AsyncExecutor;
 import org.jgroups.util.ThreadPool;
@@ -26,11 +30,11 @@ class CodedChannelTest {
                         PartitionMerger.class,
                         FailureDetector.class,
                         VERIFY_SUSPECT2.class,
-                        BoundedMulticast.class,
-                        BoundedUnicast.class,
+                        NAKACK2.class,
+                        UNICAST3.class,
                         STABLE.class,
-                        BoundedViews.class,
-                        BoundedFragments.class)
+                        GMS.class,
+                        FRAG2.class)
                 .forEach(protocol -> Util.forAllComponentTypes(protocol, (type, name) -> parts.add(type)));
 
         assertThat(parts)

@@ -70,7 +70,7 @@ class DisruptionTest extends ClusterTest {
         two.membership().announce(announcement(7, "shop"));
         awaitMembers(3, old, one, two);
         old.membership().close();
-        awaitMembers(2, one, two);
+        awaitMembers(1, one, two);
         seeds.clear();
 
         long started = System.nanoTime();

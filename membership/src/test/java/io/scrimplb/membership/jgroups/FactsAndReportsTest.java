@@ -17,14 +17,12 @@ import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
-import io.scrimplb.membership.wire.WireLimits;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.jgroups.BytesMessage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,25 +106,5 @@ class FactsAndReportsTest extends ClusterTest {
             lb.membership().progress(web.id(), progress);
             await().untilAsserted(() -> assertThat(web.told().progress).containsEntry(lb.id(), progress));
         }
-    }
-
-    @Test
-    void fragmentedMessageOfAMemberWithATokenIsRefusedAndReported() throws Exception {
-        Node lb = loadBalancer("lb", true);
-        Node web = start(spec(Role.BACKEND, "web"), token());
-        announceAfterAllAnswers(lb, web, announcement(1, "blog"));
-
-        web.membership()
-                .channel()
-                .send(new BytesMessage(
-                        lb.membership().channel().getAddress(), new byte[3 * WireLimits.TOKEN_MESSAGE_BYTES]));
-
-        await().untilAsserted(() ->
-                assertThat(web.told().reports).singleElement().asString().contains("more than 60000 bytes"));
-        assertThat(lb.told().troubles).singleElement().asString().contains("backend web", "more than 60000 bytes");
-        assertThat(lb.told().announced).containsEntry(web.id(), announcement(1, "blog"));
-        BoundedFragments fragments =
-                lb.membership().channel().getProtocolStack().findProtocol(BoundedFragments.class);
-        assertThat(fragments.refusedFragments()).isPositive();
     }
 }

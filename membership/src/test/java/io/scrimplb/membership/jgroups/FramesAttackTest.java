@@ -2,7 +2,6 @@ package io.scrimplb.membership.jgroups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
-import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
@@ -12,7 +11,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,7 +34,6 @@ import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.NakAckHeader2;
 import org.jgroups.util.ByteArrayDataInputStream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -177,31 +174,6 @@ class FramesAttackTest extends AttackTest {
         twice.hello(credentials(), Role.BACKEND, "twice", "test");
         assertThat(twice.closesPromptly(10_000)).as("a second hello").isTrue();
         clusterCarriesOn("control frames, secret " + secured);
-    }
-
-    @Test
-    @Tag(Part.TIMING)
-    void incompleteFrameClosesTheConnectionAfterItsTimeout() throws Exception {
-        cluster(true);
-        List<RawPeer> peers = new ArrayList<>();
-        for (int i = 0; i < 20; i++) {
-            peers.add(insider(lb1, Role.BACKEND, "slow-" + i));
-        }
-        long refused = lb1.membership().stats().refusedConnections();
-        long started = System.nanoTime();
-        peers.forEach(peer -> peer.bytes((byte) 0, (byte) 0, (byte) 16, (byte) 0, (byte) 2));
-        clusterCarriesOn("20 frames that trickle");
-
-        await().atMost(Duration.ofSeconds(16))
-                .pollInterval(Duration.ofMillis(250))
-                .until(() -> {
-                    // Single bytes must not extend the time.
-                    peers.forEach(peer -> peer.bytes((byte) 0));
-                    return peers.stream().noneMatch(RawPeer::open);
-                });
-        System.out.println("trickled frames were closed after " + (System.nanoTime() - started) / 1_000_000 + " ms");
-        assertThat(lb1.membership().stats().refusedConnections()).isGreaterThanOrEqualTo(refused + 20);
-        everybodySeesEverybody();
     }
 
     @ParameterizedTest

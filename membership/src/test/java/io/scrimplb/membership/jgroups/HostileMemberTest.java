@@ -3,10 +3,9 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.membership.wire.WireLimits;
 import java.nio.charset.StandardCharsets;
-import org.jgroups.Address;
 import org.jgroups.BytesMessage;
-import org.jgroups.protocols.FragHeader;
 import org.junit.jupiter.api.Test;
 
 /** A member that joined normally and then sends what it may not send. */
@@ -47,33 +46,17 @@ class HostileMemberTest extends ClusterTest {
     }
 
     @Test
-    void tenMegabytesAreRefusedBeforeReassembly() throws Exception {
+    void oversizedMessageIsRefused() throws Exception {
         Node lb = loadBalancer("lb");
         Node hostile = backend("hostile");
         awaitMembers(2, lb, hostile);
 
-        say(hostile, lb, new byte[10 * 1024 * 1024]);
+        say(hostile, lb, new byte[WireLimits.MESSAGE_BYTES + 1]);
 
-        // As many fragments as it may send before the other side acknowledges one.
-        await().until(() -> lb.membership().stats().refusedFrames() > 50);
-        othersGoOn(lb);
-    }
-
-    @Test
-    void fragmentsLargerThanOursAreRefused() throws Exception {
-        Node lb = loadBalancer("lb");
-        Node hostile = backend("hostile");
-        awaitMembers(2, lb, hostile);
-        BoundedFragments fragments =
-                hostile.membership().channel().getProtocolStack().findProtocol(BoundedFragments.class);
-        Address target = lb.membership().channel().getAddress();
-
-        fragments
-                .getDownProtocol()
-                .down(new BytesMessage(target, new byte[BoundedFragments.FRAGMENT_BYTES + 1])
-                        .putHeader(fragments.getId(), new FragHeader(1, 0, 2)));
-
-        await().until(() -> lb.membership().stats().refusedFrames() == 1);
+        await().untilAsserted(() -> assertThat(lb.told().troubles)
+                .singleElement()
+                .asString()
+                .contains("more than " + WireLimits.MESSAGE_BYTES));
         othersGoOn(lb);
     }
 

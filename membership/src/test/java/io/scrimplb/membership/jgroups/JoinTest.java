@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -51,14 +50,6 @@ class JoinTest extends ClusterTest {
                 .pollInterval(Duration.ofMillis(2))
                 .untilAsserted(() ->
                         assertThat(lb.told().announced.get(backend.id())).isEqualTo(announcement(2, "blog", "shop")));
-    }
-
-    @Test
-    void idleMemberRunsNoTimerForSuspects() throws Exception {
-        var stack = loadBalancer("lb").membership().channel().getProtocolStack();
-        VERIFY_SUSPECT2 verification = stack.findProtocol(VERIFY_SUSPECT2.class);
-
-        assertThat(stack.getTransport().getTimer().dumpTimerTasks()).doesNotContain(verification.getName());
     }
 
     @Test

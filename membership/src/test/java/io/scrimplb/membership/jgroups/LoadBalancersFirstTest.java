@@ -20,7 +20,7 @@ class LoadBalancersFirstTest {
         Address lb2 = MemberAddress.create(UUID.randomUUID(), Role.LOAD_BALANCER, "lb-2", AT);
         Address web1 = MemberAddress.create(UUID.randomUUID(), Role.BACKEND, "web-1", AT);
         Address web2 = MemberAddress.create(UUID.randomUUID(), Role.BACKEND, "web-2", AT);
-        LoadBalancersFirst policy = new LoadBalancersFirst();
+        LoadBalancersFirst policy = new LoadBalancersFirst(web2);
 
         assertThat(policy.getNewMembership(List.of(web1, web2), List.of(lb1), List.of(), List.of()))
                 .containsExactly(lb1, web1, web2);

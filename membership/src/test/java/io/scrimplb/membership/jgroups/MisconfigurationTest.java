@@ -192,12 +192,12 @@ class MisconfigurationTest extends ClusterTest {
         Node newer = start(
                 spec(Role.LOAD_BALANCER, "newer"),
                 null,
-                new ProtocolVersions(1, 5, ProtocolVersions.OWN.stream()),
+                new ProtocolVersions(1, ProtocolVersions.OWN.greatest() + 1, ProtocolVersions.OWN.stream()),
                 seeds);
         Node patched = start(
                 spec(Role.BACKEND, "patched"),
                 null,
-                new ProtocolVersions(1, 4, ProtocolVersions.OWN.stream() + ".9"),
+                new ProtocolVersions(1, ProtocolVersions.OWN.greatest(), ProtocolVersions.OWN.stream() + ".9"),
                 seeds);
         awaitMembers(3, old, newer, patched);
 

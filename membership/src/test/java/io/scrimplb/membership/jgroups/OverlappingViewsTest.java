@@ -16,7 +16,6 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,10 +31,7 @@ import org.awaitility.core.ThrowingRunnable;
 import org.jgroups.Address;
 import org.jgroups.MergeView;
 import org.jgroups.View;
-import org.jgroups.ViewId;
 import org.jgroups.protocols.pbcast.GMS;
-import org.jgroups.protocols.pbcast.GMS.GmsHeader;
-import org.jgroups.util.MergeId;
 import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -91,7 +87,6 @@ class OverlappingViewsTest extends ClusterTest {
         awaitAnnounced(seed, backend, announcement(1, "blog"));
     }
 
-    /** The other backend became the coordinator, could not reach this one behind its NAT, and went on to the new load balancer alone. */
     @ParameterizedTest
     @CsvSource({"SECRET, true", "JOIN_TOKEN, true", "JOIN_TOKEN, false"})
     void backendThatStillFollowsALoadBalancerThatIsGoneComesBack(Proof proof, boolean atTheSameAddress)
@@ -164,100 +159,14 @@ class OverlappingViewsTest extends ClusterTest {
     }
 
     @Test
-    void mergedViewLeavesTheNextIdToAJoinThatIsUnderWay() throws Exception {
-        Node seed = seed();
-        Node other = unknownLoadBalancer();
-        long next = Math.max(number(seed), number(other)) + 1;
-
-        seeds.publish(other.membership());
-
-        awaitOneView(seed, other);
-        assertThat(number(seed)).isGreaterThan(next);
-    }
-
-    @Test
-    void reportOfAnOlderViewCausesNoMerge() throws Exception {
-        Node seed = seed();
-        Node backend = backend("web-1", Proof.JOIN_TOKEN);
-        PartitionMerger merger = seed.membership().channel().getProtocolStack().findProtocol(PartitionMerger.class);
-
-        withoutAStall(() -> {
-            awaitOneView(seed, backend);
-            int merges = merger.getNumMergeEvents();
-            for (int i = 0; i < 5; i++) {
-                merger.clearViews();
-                merger.addInfo(address(backend), new ViewId(address(seed), number(seed) - 1), null, null);
-                merger.checkInconsistencies();
-            }
-            assertThat(merger.getNumMergeEvents()).isEqualTo(merges);
-        });
-    }
-
-    @Test
-    void backendWithAJoinTokenCannotUseUpTheViewIds() throws Exception {
-        Node seed = seed();
-        Node hostile = backend("web-1", Proof.JOIN_TOKEN);
-        awaitOneView(seed, hostile);
-        long before = number(seed);
-
-        install(viewOf((1L << 48) - 2, hostile), hostile);
-
-        await().atMost(LIMIT).pollInterval(Duration.ofMillis(20)).until(() -> number(seed) > before + 1_000);
-        assertThat(number(seed)).isLessThan(100 * ViewRules.MAX_MERGE_STEP);
-        hostile.crash();
-        awaitOneView(seed, backend("web-2", Proof.JOIN_TOKEN));
-    }
-
-    @Test
-    void backendWithAJoinTokenThatLeadsAMergeCannotUseUpTheViewIds() throws Exception {
-        Node seed = seed();
-        Node hostile = backend("web-1", Proof.JOIN_TOKEN);
-        Node victim = backend("web-2", Proof.JOIN_TOKEN);
-        awaitOneView(seed, hostile, victim);
-
-        assertThat(refusesMergedView(victim, hostile, ViewRules.MAX_MERGE_STEP / 2))
-                .isFalse();
-        assertThat(refusesMergedView(victim, hostile, ViewRules.MAX_MERGE_STEP * 2))
-                .isTrue();
-    }
-
-    /** Hands it to the protocol directly, because the leader's messages only get there while the cluster has no load balancer. */
-    private static boolean refusesMergedView(Node receiver, Node leader, long idsAhead) throws IOException {
-        BoundedViews views = (BoundedViews) views(receiver);
-        View merged =
-                new View(address(leader), number(receiver) + idsAhead, List.of(address(leader), address(receiver)));
-        GmsHeader header = new GmsHeader(GmsHeader.INSTALL_MERGE_VIEW).mergeId(MergeId.create(address(leader)));
-        long before = views.refusedMessages();
-        views.handle(header, viewMessage(address(receiver), header, merged).setSrc(address(leader)));
-        return views.refusedMessages() > before;
-    }
-
-    @Test
     void backendWithAJoinTokenWhoseViewIdIsFarAheadComesBack() throws Exception {
         Node seed = seed();
         Node backend = backend("web-1", Proof.JOIN_TOKEN);
         awaitOneView(seed, backend);
 
-        install(viewOf(ViewRules.MAX_MERGE_STEP * 3 / 2, backend), backend);
+        install(viewOf(150_000, backend), backend);
 
         awaitOneView(seed, backend);
-    }
-
-    @Test
-    void partitionOfBackendsWithJoinTokensComesBackInOneMerge() throws Exception {
-        Node seed = seed();
-        Node one = backend("web-1", Proof.JOIN_TOKEN);
-        Node two = backend("web-2", Proof.JOIN_TOKEN);
-        awaitOneView(seed, one, two);
-
-        withoutAStall(() -> {
-            long apart = number(seed) + GAP;
-            install(viewOf(apart, one, two), one, two);
-            install(viewOf(apart, seed), seed);
-
-            awaitOneView(seed, one, two);
-            assertThat(mergesSince(apart, seed)).isOne();
-        });
     }
 
     @Test
@@ -289,7 +198,7 @@ class OverlappingViewsTest extends ClusterTest {
             install(viewOf(without, seed), seed);
 
             awaitOneView(all);
-            assertThat(mergesSince(without, seed)).isLessThanOrEqualTo(6);
+            assertThat(number(seed) - without).isLessThanOrEqualTo(6);
         });
     }
 
@@ -299,7 +208,7 @@ class OverlappingViewsTest extends ClusterTest {
         Node backend = backend("web-1", Proof.SECRET);
         awaitOneView(seed, backend);
         Node other = unknownLoadBalancer();
-        install(viewOf(2 * BoundedViews.MAX_STEP, other), other);
+        install(viewOf(2_000_000, other), other);
 
         seeds.publish(other.membership());
 
@@ -309,11 +218,6 @@ class OverlappingViewsTest extends ClusterTest {
     /** A machine that stalls for seconds causes views and merges of its own, so one clean attempt is enough. */
     private static void withoutAStall(ThrowingRunnable attempt) {
         await().atMost(LIMIT.multipliedBy(2)).pollInSameThread().untilAsserted(attempt);
-    }
-
-    /** Each merge takes two ids. */
-    private static long mergesSince(long id, Node node) {
-        return (number(node) - id) / 2;
     }
 
     /** {@code -Dscrimp.views.rounds=N} and {@code -Dscrimp.views.seed=N} try more. */

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 @Tag(Part.TIMING)
 class ScaleTest extends ClusterTest {
     @Test
-    void backendsDoNotConnectToEachOtherWhileThereIsALoadBalancer() throws Exception {
+    void backendsExchangeHeartbeatsOnlyWithLoadBalancers() throws Exception {
         Node lb = loadBalancer("lb");
         Node one = backend("web-1");
         Node two = backend("web-2");
@@ -40,23 +40,20 @@ class ScaleTest extends ClusterTest {
     }
 
     @Test
-    void backendsTakeOverWhenAllLoadBalancersHangAndNoticeEachOthersHangs() throws Exception {
+    void backendsFindANewLoadBalancerWhenAllOthersHang() throws Exception {
         Node lb1 = loadBalancer("lb-1");
         Node lb2 = loadBalancer("lb-2");
         Node one = backend("web-1");
         Node two = backend("web-2");
-        Node three = backend("web-3");
-        awaitMembers(5, lb1, lb2, one, two, three);
+        awaitMembers(4, lb1, lb2, one, two);
 
         long started = System.nanoTime();
         hang(lb1, lb2);
-        awaitMembers(3, one, two, three);
+        awaitMembers(1, one, two);
         took("all load balancers hung", started);
 
-        started = System.nanoTime();
-        hang(three);
-        awaitMembers(2, one, two);
-        took("a backend hung, no load balancer there", started);
+        seeds.clear();
+        awaitMembers(3, loadBalancer("lb-3"), one, two);
     }
 
     @Test

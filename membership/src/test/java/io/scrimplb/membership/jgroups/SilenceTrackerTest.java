@@ -64,13 +64,6 @@ class SilenceTrackerTest {
         assertThat(look(1, "a", "b")).isEmpty();
     }
 
-    @Test
-    void messagesOfUnwatchedMembersAreNotStored() {
-        silences.received("stranger");
-
-        assertThat(silences.watched()).isEmpty();
-    }
-
     /** Checks every half second, and returns the last result. */
     private Map<String, Long> look(int times, String... watched) {
         Map<String, Long> quiet = Map.of();

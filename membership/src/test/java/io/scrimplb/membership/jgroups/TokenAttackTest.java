@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
@@ -13,16 +14,17 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
+import org.jgroups.MergeView;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
@@ -30,8 +32,12 @@ import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jgroups.protocols.pbcast.JoinRsp;
+import org.jgroups.stack.IpAddress;
+import org.jgroups.stack.Protocol;
+import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.ByteArrayDataInputStream;
 import org.jgroups.util.ByteArrayDataOutputStream;
+import org.jgroups.util.Digest;
 import org.jgroups.util.ExtendedUUID;
 import org.jgroups.util.MergeId;
 import org.jgroups.util.Util;
@@ -92,23 +98,16 @@ class TokenAttackTest extends AttackTest {
                 .setFlag(Message.Flag.OOB, Message.Flag.NO_RELIABILITY)
                 .putHeader(VIEWS, new GmsHeader(GmsHeader.JOIN_REQ, forged)));
 
-        String id = MemberAddress.id(forged);
-        // It sends no heartbeats, so it is soon out of the view again.
-        ClusterView joined = await().until(
-                        () -> coordinator.told().views.stream()
-                                .filter(view -> view.member(id).isPresent())
-                                .findFirst(),
-                        Optional::isPresent)
-                .orElseThrow();
-        assertThat(joined.member(id).orElseThrow().role()).isEqualTo(Role.BACKEND);
-        assertThat(joined.member(id).orElseThrow().name()).isEqualTo("liar");
-        assertThat(joined.members().get(0).id()).isEqualTo(coordinator.id());
+        await().until(() -> barred() == 1);
+        assertThat(coordinator.told().views)
+                .noneMatch(view -> view.member(MemberAddress.id(forged)).isPresent());
     }
 
     @Test
     void memberWithATokenCannotCoordinateOrRemoveOthers() throws Exception {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);
+        connectToBackends(hostile);
         NettyTransport mouth = hostile.membership().channel().getProtocolStack().findProtocol(NettyTransport.class);
         long now = lb1.membership().channel().getView().getViewId().getId();
         View alone = new View(of(hostile), now + 1, List.of(of(hostile), of(web1)));
@@ -145,6 +144,78 @@ class TokenAttackTest extends AttackTest {
 
         await().untilAsserted(() -> assertThat(barred() - before).isEqualTo(words.size()));
         clusterCarriesOn("a token member that gives orders");
+    }
+
+    /** An honest backend never connects to another backend. */
+    private void connectToBackends(Node hostile) {
+        for (Node backend : List.of(web1, web2)) {
+            hostile.membership()
+                    .channel()
+                    .getProtocolStack()
+                    .getTransport()
+                    .down(new EmptyMessage(new IpAddress(port(backend))));
+            await().until(() -> backend.membership().stats().hostileMessages() == 1);
+        }
+    }
+
+    @Test
+    void backendCannotBringALoadBalancerIntoTheViewByAMerge() throws Exception {
+        Node hostile = start(spec(Role.BACKEND, "hostile"), token);
+        awaitMembers(5, lb1, lb2, web1, web2, hostile);
+        ExtendedUUID invented = MemberAddress.create(UUID.randomUUID(), Role.LOAD_BALANCER, "invented", port(hostile));
+        View forged = View.create(of(hostile), 100, of(hostile), invented);
+        ByteArrayDataOutputStream answer = new ByteArrayDataOutputStream(512);
+        answer.writeShort(GMS.VIEW_PRESENT | GMS.DIGEST_PRESENT);
+        forged.writeTo(answer);
+        new Digest(forged.getMembersRaw(), new long[4]).writeTo(answer, false);
+        ProtocolStack stack = hostile.membership().channel().getProtocolStack();
+        stack.insertProtocol(
+                new Protocol() {
+                    @Override
+                    public Object down(Message message) {
+                        if (message.getHeader(VIEWS) instanceof GmsHeader header
+                                && header.getType() == GmsHeader.MERGE_RSP) {
+                            message.setArray(answer.getBuffer());
+                        }
+                        return super.down(message);
+                    }
+                },
+                ProtocolStack.Position.BELOW,
+                GMS.class);
+
+        stack.<GMS>findProtocol(GMS.class).installView(View.create(of(hostile), 100, of(hostile)));
+
+        await().until(() -> barred() > 0 && coordinator.membership().channel().getView() instanceof MergeView);
+        for (Node node : List.of(lb1, lb2, web1, web2)) {
+            assertThat(node.told().views)
+                    .noneMatch(view -> view.member(MemberAddress.id(invented)).isPresent());
+        }
+    }
+
+    @Test
+    void nobodyConnectsToTheAddressThatABackendAdvertises() throws Exception {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocketChannel victim = ServerSocketChannel.open().bind(new InetSocketAddress(loopback, 0))) {
+            victim.configureBlocking(false);
+            Node hostile = start(
+                    new MembershipSpec(
+                            "test",
+                            Role.BACKEND,
+                            "hostile",
+                            loopback,
+                            0,
+                            0,
+                            loopback,
+                            victim.socket().getLocalPort(),
+                            TestHeap.APPLICATION_BYTES),
+                    token);
+            awaitMembers(5, lb1, lb2, web1, web2, hostile);
+
+            hostile.crash();
+
+            awaitMembers(4, lb1, lb2, web1, web2);
+            assertThat(victim.accept()).isNull();
+        }
     }
 
     private long barred() {
@@ -184,6 +255,7 @@ class TokenAttackTest extends AttackTest {
     void memberWithATokenIsNotBelievedAboutOthers() throws Exception {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);
+        connectToBackends(hostile);
         String applications =
                 "\"revision\":99,\"applications\":[{\"name\":\"evil\",\"application-port\":1,\"protocol\":\"http\"}]";
         String knowledge = "{\"v\":1,\"type\":\"knowledge\",\"member\":\"" + web1.id() + "\"," + applications + "}";
@@ -196,7 +268,8 @@ class TokenAttackTest extends AttackTest {
             }
         }
         for (Node target : List.of(lb1, lb2, web1, web2)) {
-            await().until(() -> target.membership().stats().hostileMessages() >= 2);
+            int refused = target == web1 || target == web2 ? 3 : 2;
+            await().until(() -> target.membership().stats().hostileMessages() >= refused);
         }
         assertThat(lb1.told().announced.get(web1.id()).applications())
                 .extracting(application -> application.name())

@@ -61,7 +61,6 @@ public final class MessageFuzz {
             message.setSrc(FROM.address());
             message.getHeaders();
             message.copy(true, true);
-            SafeMessages.payloadBytes(message);
             parse(message);
         } catch (IOException e) {
             // Declared: closes the connection.

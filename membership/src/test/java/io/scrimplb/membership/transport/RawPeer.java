@@ -73,11 +73,7 @@ public final class RawPeer implements AutoCloseable {
         protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
             byte[] bytes = new byte[frame.readableBytes()];
             frame.readBytes(bytes);
-            if (bytes[0] == Frames.PING) {
-                frame(Frames.PONG, new byte[0]);
-            } else {
-                frames.add(bytes);
-            }
+            frames.add(bytes);
         }
 
         @Override
@@ -186,16 +182,6 @@ public final class RawPeer implements AutoCloseable {
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Whether the send buffer is full. */
-    public boolean congested() {
-        return !channel.isWritable();
-    }
-
-    /** Stops reading for ever. */
-    public void deaf() {
-        channel.config().setAutoRead(false);
-    }
-
     /** The next frame, starting with its kind; null if there is none in time. */
     public byte @Nullable [] next(long millis) throws InterruptedException {
         return frames.poll(millis, TimeUnit.MILLISECONDS);
@@ -232,12 +218,6 @@ public final class RawPeer implements AutoCloseable {
     /** Waits for the other side to close. */
     public boolean closes(long millis) throws InterruptedException {
         return channel.closeFuture().await(millis, TimeUnit.MILLISECONDS);
-    }
-
-    /** Ends the connection with a TCP reset, bypassing the closing message of TLS. */
-    void reset() {
-        channel.config().setOption(ChannelOption.SO_LINGER, 0);
-        channel.pipeline().firstContext().close();
     }
 
     @Override

@@ -8,8 +8,6 @@ import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -105,29 +103,6 @@ class AddressesIT {
         loseAddress("lb1", fabric.address(1));
 
         lb.awaitLog("lost the address " + fabric.address(1) + ", to which the cluster port is bound");
-    }
-
-    @Test
-    void aPathThatDropsBigPacketsIsNamedAndALowerMtuHelps() throws Exception {
-        fabric.dropBigPackets("host1", 1_300);
-        rig.applications(fabric, "host1", "a=8081");
-        member("lb1", "lb").awaitLog("load balancer ready");
-        String domains = IntStream.range(0, 90)
-                .mapToObj(i -> "number-" + i + ".of-many-domains.test")
-                .collect(Collectors.joining(","));
-        Scrimp backend = member(
-                "host1",
-                "backend",
-                "--join",
-                fabric.address(1),
-                "--app",
-                "shop=8081,shop.test," + domains + "@" + LISTEN);
-
-        assertThat(backend.awaitLog("large packets to " + fabric.address(1) + " are being dropped"))
-                .contains("lower the MTU of eth0 (1500) to 1280");
-        fabric.output("host1", "ip", "link", "set", "eth0", "mtu", "1280");
-
-        Waiting.until("routed", () -> answer().equals("a"));
     }
 
     private void loseAddress(String host, String address) throws Exception {

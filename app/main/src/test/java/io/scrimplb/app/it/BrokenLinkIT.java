@@ -25,10 +25,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Two load balancers and a backend with a join token, each in a network namespace, and one broken link at a time. */
 @Tag(Part.NETWORK)
 class BrokenLinkIT {
-    private static final Duration HEALED = Duration.ofSeconds(5);
+    private static final Duration HEALED = Duration.ofSeconds(30);
 
-    /** With the time until the link is named, longer than it takes to remove a member. */
-    private static final Duration STEADY = Duration.ofSeconds(3);
+    /** Longer than it takes to remove a member. */
+    private static final Duration STEADY = Duration.ofSeconds(8);
 
     private static final List<String> BALANCERS = List.of("lb1", "lb2");
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -57,48 +57,57 @@ class BrokenLinkIT {
     }
 
     @Test
-    void oneBrokenLinkStaysOneBrokenLink() throws Exception {
+    void aBrokenLinkIsReportedAndTheLoadBalancersKeepServing() throws Exception {
         // One test, because the start of the processes takes longest.
-        backendThatTheCoordinatorCannotReachIsServedByTheOtherLoadBalancer();
-        loadBalancersThatCannotHearEachOtherStayOneCluster();
+        backendThatCannotReachTheCoordinatorSaysSo();
+        backendThatOneLoadBalancerCannotReachIsServedByTheOther("lb2", "lb1");
+        backendThatOneLoadBalancerCannotReachIsServedByTheOther("lb1", "lb2");
+        loadBalancersThatCannotHearEachOtherBothServe();
         backendThatWasCutOffComesBack();
     }
 
-    private void backendThatTheCoordinatorCannotReachIsServedByTheOtherLoadBalancer() throws Exception {
+    private void backendThatCannotReachTheCoordinatorSaysSo() throws Exception {
         fabric.dropFrom("lb1", 11);
-        fabric.dropFrom("web", 1);
 
-        startBackend();
+        startBackend().awaitLog("which admits new members, cannot be reached at 10.77.0.1:9999");
 
-        Waiting.until("lb2 serves", () -> answer("lb2").equals("a"));
-        Waiting.until("lb1 names the link", () -> links("lb1").size() == 1);
-        assertThat(links("lb1").get(0))
-                .contains("load balancer lb1 at 10.77.0.1:9999", "backend web at 10.77.0.11:", "firewalls");
-        assertThat(links("lb2")).isEmpty();
-        Waiting.until(
-                "lb1 is not ready",
-                () -> fabric.output("lb1", "curl", "-s", "-m", "10", "http://127.0.0.1:9494/readyz")
-                        .contains("no backend can be reached directly from this load balancer"));
-
-        assertHealsSoon("lb1", "web");
-        Waiting.until("lb1 serves", () -> answer("lb1").equals("a"));
+        assertHealsSoon("lb1");
     }
 
-    private void loadBalancersThatCannotHearEachOtherStayOneCluster() throws Exception {
+    private void backendThatOneLoadBalancerCannotReachIsServedByTheOther(String cut, String other) throws Exception {
+        fabric.dropFrom(cut, 11);
+
+        Waiting.until(cut + " reports the backend", () -> problems(cut, "backend-") == 1);
+        assertKeepServing(other);
+
+        assertHealsSoon(cut);
+    }
+
+    private void loadBalancersThatCannotHearEachOtherBothServe() throws Exception {
         // One direction is enough to stop TCP.
         fabric.dropFrom("lb1", 2);
 
         Waiting.until(
-                "both name the link",
-                () -> links("lb1").size() == 1 && links("lb2").size() == 1);
-        assertThat(links("lb2").get(0)).contains("load balancer lb1 at", "load balancer lb2 at");
+                "each reports the other", () -> problems("lb1", "balancer-") == 1 && problems("lb2", "balancer-") == 1);
+        assertKeepServing("lb1", "lb2");
+
+        assertHealsSoon("lb1");
+    }
+
+    private void assertKeepServing(String... balancers) {
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(500))
                 .during(STEADY)
                 .atMost(PATIENCE)
-                .until(() ->
-                        together() && answer("lb1").equals("a") && answer("lb2").equals("a"));
-        assertHealsSoon("lb1");
+                .failFast(() -> {
+                    for (String balancer : balancers) {
+                        assertThat(answer(balancer)).as(balancer).isEqualTo("a");
+                        assertThat(fabric.output(balancer, "curl", "-si", "-m", "10", "http://127.0.0.1:9494/readyz"))
+                                .as(balancer)
+                                .startsWith("HTTP/1.1 200");
+                    }
+                })
+                .until(() -> true);
     }
 
     private void backendThatWasCutOffComesBack() throws Exception {
@@ -115,7 +124,7 @@ class BrokenLinkIT {
         }
         Duration healed = Waiting.timed(
                 "all are connected",
-                () -> together() && links("lb1").isEmpty() && links("lb2").isEmpty());
+                () -> together() && answer("lb1").equals("a") && answer("lb2").equals("a"));
         Figures.tell("healed link to direct connections of all members", healed);
         assertThat(ofBalancers.subtractedFrom(healed)).isLessThan(HEALED);
     }
@@ -126,10 +135,10 @@ class BrokenLinkIT {
                 .start();
     }
 
-    private void startBackend() throws IOException {
+    private Scrimp startBackend() throws IOException {
         JoinToken token = JoinToken.create(
                 secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(NEVER));
-        member("web", 11, "backend", "--app", "shop=8081,shop.test@8080")
+        return member("web", 11, "backend", "--tunnel", "--app", "shop=8081,shop.test@8080")
                 .environment("SCRIMP_JOIN_TOKEN", token.reveal())
                 .start();
     }
@@ -161,15 +170,11 @@ class BrokenLinkIT {
         return present;
     }
 
-    private List<String> links(String balancer) throws Exception {
-        List<String> links = new ArrayList<>();
-        for (JsonNode problem : status(balancer).path("problems")) {
-            if (problem.path("object").asText().equals("link")) {
-                links.add(problem.path("message").asText() + " "
-                        + problem.path("hint").asText());
-            }
-        }
-        return links;
+    /** Returns the number of problems whose code has this prefix. */
+    private long problems(String balancer, String prefix) throws Exception {
+        return status(balancer).path("problems").findValuesAsText("code").stream()
+                .filter(code -> code.startsWith(prefix))
+                .count();
     }
 
     private String answer(String balancer) throws Exception {

@@ -428,8 +428,7 @@ class ChaosIT {
             command.addAll(
                     List.of("sh", "-c", "mount -t tmpfs -o size=16m none \"$0\" && exec \"$@\"", disk.toString()));
         }
-        Scrimp balancer = launch("lb")
-                .environment("HOSTNAME", host)
+        Scrimp balancer = launch(host, "lb")
                 .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .environment("STATE_DIRECTORY", disk.toString())
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_PERIOD", "1s")
@@ -447,8 +446,7 @@ class ChaosIT {
     private Scrimp startBackend(String host) throws IOException {
         JoinToken token = JoinToken.create(
                 secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(Patience.NEVER));
-        Scrimp backend = launch("backend", "--app", "shop=8081,shop.test@8080", "--app", "db=5432/tcp@8500")
-                .environment("HOSTNAME", host)
+        Scrimp backend = launch(host, "backend", "--app", "shop=8081,shop.test@8080", "--app", "db=5432/tcp@8500")
                 .environment("SCRIMP_JOIN_TOKEN", token.reveal())
                 .environment("SCRIMP_BACKEND_CONFIG_TUNNEL", host.equals("home") ? "on" : "off")
                 .under(fabric.on(host))
@@ -457,8 +455,10 @@ class ChaosIT {
         return backend;
     }
 
-    private Rig.Launch launch(String... arguments) {
+    private Rig.Launch launch(String host, String... arguments) {
         return rig.scrimp(arguments)
+                .environment("HOSTNAME", host)
+                .environment("SCRIMP_BIND_ADDRESS", host.equals("home") ? "192.168.1.10" : address(host))
                 .environment("SCRIMP_PROVIDER", "file")
                 .environment(
                         "SCRIMP_PROVIDER_CONFIG_PATH",
@@ -487,7 +487,7 @@ class ChaosIT {
 
     private int present(String host) throws Exception {
         int present = 0;
-        for (JsonNode member : JSON.readTree(ask(host, "/api/v1/status")).path("members")) {
+        for (JsonNode member : JSON.readTree(fabric.api(host, "/api/v1/status")).path("members")) {
             present +=
                     List.of("away", "suspected").contains(member.path("state").asText()) ? 0 : 1;
         }
@@ -514,7 +514,8 @@ class ChaosIT {
     private void awaitDocuments() {
         for (String host : BALANCERS) {
             for (String path : documents) {
-                Waiting.until(host + " has " + path, () -> ask(host, path).contains("max-in-flight"));
+                Waiting.until(
+                        host + " has " + path, () -> fabric.api(host, path).contains("max-in-flight"));
             }
         }
     }

@@ -157,22 +157,6 @@ final class Fabric implements AutoCloseable {
         ip("-n", name(host), "route", "add", network + "0/24", "dev", "wire", "src", WIRE + "1", "metric", "500");
     }
 
-    /** From now on the way between a host and the others drops packets above this size, and says nothing (no ICMP). */
-    void dropBigPackets(String host, int mtu) throws IOException, InterruptedException {
-        String near = "near-" + host;
-        String far = "far-" + host;
-        String behind = "br-" + host;
-        String size = String.valueOf(mtu);
-        ip("-n", name("sw"), "link", "add", behind, "type", "bridge");
-        ip("-n", name("sw"), "link", "add", near, "mtu", size, "type", "veth", "peer", "name", far, "mtu", size);
-        ip("-n", name("sw"), "link", "set", near, "master", "br0", "up");
-        ip("-n", name("sw"), "link", "set", far, "master", behind, "up");
-        ip("-n", name("sw"), "link", "set", host, "master", behind);
-        ip("-n", name("sw"), "link", "set", behind, "up");
-        // Else the kernel passes several packets on as a single one, which no bridge measures.
-        ip("-n", name(host), "link", "set", "eth0", "gso_max_segs", "1");
-    }
-
     /**
      * Moves hosts to a second switch, which only a program connects with the first one. That is wirefilter, or a script where this
      * machine allows no tap devices.

@@ -32,11 +32,8 @@ import org.jspecify.annotations.Nullable;
  * load balancers. Thread-safe.
  */
 final class OwnProblems implements Feature, MembershipEvents {
-    /**
-     * Kinds of problems that are not sent to the load balancers. A load balancer can detect a bad connection ("link")
-     * by itself, and draining ("drain") is intentional.
-     */
-    private static final Set<String> NOT_SENT = Set.of("link", "drain");
+    /** Problems of this kind are not sent to the load balancers, because draining is intentional. */
+    private static final String NOT_SENT = "drain";
 
     /**
      * While the process is healthy and nothing changes, only one in five scheduled checks is run. This saves CPU time.
@@ -127,7 +124,7 @@ final class OwnProblems implements Feature, MembershipEvents {
         others.stream()
                 .filter(one -> one.endpoint().isEmpty()
                         && (role == Role.BACKEND
-                                ? !NOT_SENT.contains(one.subject().kind())
+                                ? !NOT_SENT.equals(one.subject().kind())
                                 : one.subject().kind().equals(Subject.APPLICATION)))
                 .sorted(Comparator.comparing(Problem::severity))
                 .forEach(problems::add);

@@ -4,7 +4,6 @@ import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
-import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -221,11 +220,6 @@ public final class MovingMembership implements Membership {
     @Override
     public Optional<ClusterProblem> whyIsolated() {
         return current.whyIsolated();
-    }
-
-    @Override
-    public List<BrokenLink> brokenLinks() {
-        return current.brokenLinks();
     }
 
     @Override

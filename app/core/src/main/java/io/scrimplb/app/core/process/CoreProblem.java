@@ -148,24 +148,12 @@ public enum CoreProblem implements ProblemCode {
             "{machine} is waiting for a network address",
             "No other host can reach the machine at {address}.",
             "Check the network connection of the machine.")),
-    BALANCER_LINK_BROKEN(warning(
-            "link",
-            "A link of {machine} is broken",
-            "The link between {member} and {other} is broken, so another member relays their cluster" + " messages.",
-            "Check the firewalls and routes between these addresses, in both directions.")),
-    BACKEND_LINK_BROKEN(warning(
-            "link",
-            "A link of {machine} is broken",
-            "The link between {member} and {other} is broken. Another member relays their cluster"
-                    + " messages, but client requests cannot pass between the two.",
-            "Check the firewalls and routes between these addresses, in both directions.")),
     SEED_SOURCE_FAILED(warning("cluster", "{machine} cannot read its seeds", "{diagnosis}", "{advice}")),
     SEED_UNREACHABLE(warning("cluster", "{machine} cannot reach its cluster", "{diagnosis}", "{advice}")),
     SEED_INCOMPATIBLE(warning("cluster", "{machine} has found an incompatible cluster", "{diagnosis}", "{advice}")),
     JOIN_REFUSED(warning("cluster", "{machine} is not admitted to the cluster", "{diagnosis}", "{advice}")),
     JOIN_PENDING(warning("cluster", "{machine} has not joined its cluster yet", "{diagnosis}", "{advice}")),
     CLUSTER_ADDRESS_LOST(warning("cluster", "{machine} has lost its cluster address", "{diagnosis}", "{advice}")),
-    CLUSTER_PACKETS_LOST(warning("cluster", "Large packets from {machine} are being lost", "{diagnosis}", "{advice}")),
     TOO_MANY_BACKENDS(warning("cluster", "{machine} has too many backends", "{diagnosis}", "{advice}")),
     ANNOUNCEMENT_INCOMPLETE(
             warning("cluster", "{machine} left out part of an announcement", "{diagnosis}", "{advice}")),

@@ -104,7 +104,7 @@ class MovingMembershipTest {
 
         @Override
         public MembershipStats stats() {
-            return new MembershipStats(0, 0, 0, 0, 0, 0, 0);
+            return new MembershipStats(0, 0, 0, 0, 0, 0);
         }
     }
 

@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.backend;
 
 import io.scrimplb.app.core.cluster.AddressWatcher;
-import io.scrimplb.app.core.cluster.BrokenLinks;
 import io.scrimplb.app.core.cluster.ClusterAddress;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
@@ -56,7 +55,6 @@ public final class BackendMembership implements Feature, MembershipEvents {
         context.addProblems(
                 () -> addressWatcher.flatMap(AddressWatcher::problem).stream().toList());
         context.addListener(this);
-        context.addProblems(new BrokenLinks(() -> membership));
         context.addReadinessCheck(() -> count(Role.LOAD_BALANCER) == 0 ? List.of("no load balancer found") : List.of());
         events = context.listeners();
         ClusterMetrics.members(metrics, this::count);

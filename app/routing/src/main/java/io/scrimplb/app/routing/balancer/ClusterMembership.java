@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.balancer;
 
-import io.scrimplb.app.core.cluster.BrokenLinks;
 import io.scrimplb.app.core.cluster.ClusterAddress;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
@@ -38,7 +37,6 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -110,7 +108,6 @@ public final class ClusterMembership implements Feature {
         peers.watch(
                 Runnable::run,
                 view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
-        context.addProblems(new BrokenLinks(this::membership));
         events = context.listeners();
         credentials.onChange(this::openPortIfNeeded);
         ClusterMetrics.members(metrics, this::count);
@@ -265,15 +262,6 @@ public final class ClusterMembership implements Feature {
      */
     void progress(String backendId, DrainProgress progress) {
         membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
-    }
-
-    /** Returns the IDs of the members that are reachable only through another load balancer. */
-    Set<String> behindBrokenLinks() {
-        return membership().stream()
-                .flatMap(joined -> joined.brokenLinks().stream())
-                .filter(link -> link.relay() == Role.LOAD_BALANCER)
-                .map(link -> link.member().id())
-                .collect(Collectors.toSet());
     }
 
     /** Returns whether any other load balancer is known, including one that is currently missing from the cluster. */

@@ -19,7 +19,6 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.proxy.ProxyEngine;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -153,12 +152,6 @@ public final class Routing implements Feature {
         // Report "not ready" if we seem to be cut off from the backends, so that clients use another load balancer.
         if (registry().isCutOff() && (!registry().hasEndpoints() || cluster.hasLostAllOthers())) {
             return List.of("no announced application can be reached");
-        }
-        Set<String> relayed = cluster.behindBrokenLinks();
-        // Client requests need a direct connection to a backend. If we can reach the backends only through other
-        // members, report "not ready" to send clients elsewhere.
-        if (!relayed.isEmpty() && registry().isOnlyAnnouncedBy(relayed)) {
-            return List.of("no backend can be reached directly from this load balancer");
         }
         return config.defaultListener()
                 .filter(name -> !proxy.boundListeners().containsKey(name))

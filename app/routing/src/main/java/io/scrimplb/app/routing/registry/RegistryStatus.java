@@ -2,10 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * A snapshot of the registry for status reporting.
@@ -51,19 +49,6 @@ public record RegistryStatus(
         return applications.stream()
                 .flatMap(application -> application.endpoints().stream())
                 .anyMatch(endpoint -> !endpoint.member().equals(EndpointSpec.STATIC_MEMBER));
-    }
-
-    /**
-     * Returns whether the given members are the only ones that announce endpoints. Returns false if no endpoints are
-     * announced at all.
-     */
-    public boolean isOnlyAnnouncedBy(Set<String> memberIds) {
-        Set<String> handles = new HashSet<>(Set.of(EndpointSpec.STATIC_MEMBER));
-        members.stream().filter(one -> memberIds.contains(one.id())).forEach(one -> handles.add(one.handle()));
-        return hasAnnouncedEndpoints()
-                && applications.stream()
-                        .flatMap(application -> application.endpoints().stream())
-                        .allMatch(endpoint -> handles.contains(endpoint.member()));
     }
 
     /** Returns the number of cluster members other than this process. */

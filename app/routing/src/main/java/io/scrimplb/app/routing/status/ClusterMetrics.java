@@ -44,8 +44,7 @@ public final class ClusterMetrics {
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedFrames(), "reason", "frame");
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedApplications(), "reason", "application");
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedConnections(), "reason", "connection");
-        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().overflowedMessages(), "direction", "in");
-        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages(), "direction", "out");
+        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages());
     }
 
     private static String label(Role role) {
