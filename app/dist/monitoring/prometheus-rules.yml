@@ -70,15 +70,6 @@ groups:
           summary: "A load balancer has left the cluster"
           description: "{{ $value }} in the cluster now. There were more within the last hour."
 
-      - alert: ScrimpConfigurationConflict
-        expr: max(scrimp_config_conflicts) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The shared configuration was changed on both sides of a partition"
-          description: "Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer."
-
       - alert: ScrimpDatabaseNotPushing
         expr: scrimp_config_way{way="push"} == 0
         for: 5m

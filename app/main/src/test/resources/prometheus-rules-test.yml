@@ -25,15 +25,12 @@ tests:
         values: '5000000-60x120'
       - series: 'scrimp_members{instance="a", role="load-balancer"}'
         values: '1x20 2x100'
-      - series: 'scrimp_config_conflicts{instance="a"}'
-        values: '0x120'
     alert_rule_test:
       - {eval_time: 2h, alertname: ScrimpApplicationDown}
       - {eval_time: 2h, alertname: ScrimpApplicationErrors}
       - {eval_time: 2h, alertname: ScrimpEndpointDown}
       - {eval_time: 2h, alertname: ScrimpCertificateNotRenewed}
       - {eval_time: 2h, alertname: ScrimpLoadBalancerLost}
-      - {eval_time: 2h, alertname: ScrimpConfigurationConflict}
   - name: everything is broken
     interval: 1m
     input_series:
@@ -51,8 +48,6 @@ tests:
         values: '93600-60x120'
       - series: 'scrimp_members{instance="a", role="load-balancer"}'
         values: '2x100 1x20'
-      - series: 'scrimp_config_conflicts{instance="a"}'
-        values: '1x120'
     alert_rule_test:
       - eval_time: 2h
         alertname: ScrimpApplicationDown
@@ -93,13 +88,6 @@ tests:
             exp_annotations:
               summary: A load balancer has left the cluster
               description: 1 in the cluster now. There were more within the last hour.
-      - eval_time: 2h
-        alertname: ScrimpConfigurationConflict
-        exp_alerts:
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: The shared configuration was changed on both sides of a partition
-              description: Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer.
   # Recorded at two load balancers. Both servers of an application stop in minute 4 and start in minute 25. From minute 13 to 18, an operator
   # closes the application. One load balancer notices later than the other that a server is back.
   - name: an application fails, is closed for maintenance, still fails after that, and is mended
@@ -238,15 +226,13 @@ tests:
             exp_annotations:
               summary: The certificate acme-short-lived expires in 12h 0m 0s
               description: "Run 'scrimp status' to see why it was not renewed."
-  - name: a certificate is renewed late, a load balancer comes back, and a conflict is decided
+  - name: a certificate is renewed late, and a load balancer comes back
     interval: 1m
     input_series:
       - series: 'scrimp_certificate_expiry_seconds{certificate="chain.pem", instance="a"}'
         values: '606600-60x119 7776000-60x10'
       - series: 'scrimp_members{instance="a", role="load-balancer"}'
         values: '2x20 1x20 2x90'
-      - series: 'scrimp_config_conflicts{instance="a"}'
-        values: '0x20 1x20 0x90'
     alert_rule_test:
       - {eval_time: 60m, alertname: ScrimpCertificateNotRenewed}
       - eval_time: 119m
@@ -266,15 +252,6 @@ tests:
               summary: A load balancer has left the cluster
               description: 1 in the cluster now. There were more within the last hour.
       - {eval_time: 45m, alertname: ScrimpLoadBalancerLost}
-      - {eval_time: 20m, alertname: ScrimpConfigurationConflict}
-      - eval_time: 30m
-        alertname: ScrimpConfigurationConflict
-        exp_alerts:
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: The shared configuration was changed on both sides of a partition
-              description: Only the later change is in effect. Resolve the conflict at /api/v1/config on a load balancer.
-      - {eval_time: 45m, alertname: ScrimpConfigurationConflict}
   - name: the database is gone for twenty minutes
     interval: 1m
     input_series:

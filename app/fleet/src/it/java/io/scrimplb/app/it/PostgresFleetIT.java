@@ -158,15 +158,15 @@ class PostgresFleetIT {
     /** Both failures at once: nobody gets notifications, and the third one does not reach the database. */
     private void oneLosesTheDatabase() throws Exception {
         relays.get(2).lose(Loses.EVERYTHING);
-        long start = System.nanoTime();
-        console(all.get(0));
-        arrives("by the console while one has no database", start);
-        ways("pull", "pull", "cluster");
-        psql("by psql while one has no database");
+        assertThat(console(all.get(0))).contains("saved on 2 of 3");
+        ways("pull", "pull", "copy");
+        assertThat(all.get(2).get("config/" + BLOG).path("max-in-flight").asInt())
+                .isEqualTo(value - 1);
         assertThat(all.get(2).send("PUT", BLOG, "{}").statusCode()).isEqualTo(503);
         all.get(0).process().awaitLog("Check whether a firewall");
         relays.forEach(relay -> relay.lose(Loses.NOTHING));
         Figures.tell("back to push after", ways("push", "push", "push"));
+        arrives("that one has missed", System.nanoTime());
     }
 
     private void theDatabaseFreezes() throws Exception {
@@ -275,15 +275,17 @@ class PostgresFleetIT {
         standby.start();
         standby.promote();
         database = standby;
-        psql("by psql right after a failover");
-        ways("push", "push", "cluster");
+        database.psql("alice", upsert("blog", ++value));
+        ways("push", "push", "copy");
+        toStandby.lose(Loses.NOTHING);
+        ways("push", "push", "push");
+        arrives("by psql right after a failover", System.nanoTime());
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
                     "the database counts",
                     () -> !balancer.get("config").toString().contains("applications/lost"));
         }
-        toStandby.lose(Loses.NOTHING);
-        ways("push", "push", "push");
+
         long start = System.nanoTime();
         console(all.get(2));
         arrives("by the console after a failover", start);
@@ -309,7 +311,8 @@ class PostgresFleetIT {
             Waiting.until(
                     "it has all documents",
                     () -> balancer.get("config").path("documents").equals(documents));
-            assertThat(history(balancer)).isEqualTo(history);
+            assertThat(history(balancer))
+                    .containsExactlyElementsOf(history.valueStream().limit(10).toList());
         }
     }
 

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
@@ -55,7 +54,7 @@ class PostgresStoreIT {
     Path directory;
 
     private PostgresServer database;
-    private ConfigStore store;
+    private PostgresStore store;
 
     @Test
     void nothingThatPeopleWriteHarmsTheLoadBalancer() throws Exception {
@@ -120,7 +119,7 @@ class PostgresStoreIT {
         assertThat(store.status().problems().toString()).contains("serves its last good copy");
         store.close();
 
-        ConfigStore again = start("first");
+        PostgresStore again = start("first");
 
         Waiting.until("it is ready with its copy", again::isCaughtUp);
     }
@@ -192,7 +191,7 @@ class PostgresStoreIT {
                 "INSERT INTO scrimp.documents SELECT 'unknown', 'n' || i, '{}' FROM generate_series(1, 25) i",
                 "INSERT INTO scrimp.documents VALUES ('applications', 'blog', '{\"max-in-flight\": 5}')");
         // One that has never seen the valid revision finds it, too.
-        for (ConfigStore one : List.of(store, start("second"))) {
+        for (PostgresStore one : List.of(store, start("second"))) {
             Waiting.until(
                     "the valid row arrives", () -> one.current().content(BLOG).isPresent());
             assertThat(one.current().content(OLD)).contains(VALID);
@@ -261,7 +260,7 @@ class PostgresStoreIT {
             try (EmbeddedFiles files = files("moved")) {
                 assertThat(files.revisions(BLOG)).containsExactlyInAnyOrderElementsOf(store.history(BLOG));
                 assertThat(files.current().content(OLD)).contains(VALID);
-                assertThat(files.current().documents().get(OLD).conflicts()).isEmpty();
+                assertThat(files.current().documents().get(OLD).lost()).isEmpty();
                 assertThat(StoreMaintenance.toDatabase(files, owner, ActiveConfig.rules())
                                 .revisions())
                         .isZero();
@@ -305,7 +304,7 @@ class PostgresStoreIT {
                     .containsExactly("{\"max-in-flight\":12}", "{\"max-in-flight\":11}");
             StoreMaintenance.prune(owner, ActiveConfig.rules(), 0);
             assertThat(store.history(BLOG)).hasSize(1);
-            try (ConfigStore fresh = start("after pruning")) {
+            try (PostgresStore fresh = start("after pruning")) {
                 Waiting.until("it has read", () -> fresh.current().content(BLOG).isPresent());
                 assertThat(fresh.current().content(OLD)).contains(VALID);
             }
@@ -313,14 +312,13 @@ class PostgresStoreIT {
             store.save(Edits.put(OLD, VALID, "bob", ""));
             StoreMaintenance.toEmbedded(owner, files, ActiveConfig.rules());
             assertThat(files.current().content(BLOG)).contains("{\"max-in-flight\":12}");
-            assertThat(files.current().documents().get(BLOG).conflicts()).isEmpty();
         }
     }
 
     private static Revision change(EmbeddedFiles files, String content) throws Exception {
         Revision before = files.current().documents().get(BLOG).current();
         Revision next = Revision.of(BLOG, List.of(before), Optional.of(content), "carol", Instant.now(), "");
-        files.merge(BLOG, List.of(next), List.of());
+        files.merge(List.of(next));
         return next;
     }
 
@@ -352,7 +350,7 @@ class PostgresStoreIT {
         Waiting.until("the copy is written", () -> hasEmptyDocument(copy) || hasEmptyDocument(changes));
         store.close();
         database.stop();
-        try (ConfigStore again = start("first")) {
+        try (PostgresStore again = start("first")) {
             assertThat(again.current().content(OLD)).contains(VALID);
         }
         Files.write(
@@ -360,7 +358,7 @@ class PostgresStoreIT {
                 Files.readAllLines(copy).stream()
                         .filter(line -> !line.contains("applications/blog"))
                         .toList());
-        ConfigStore damaged = start("first");
+        PostgresStore damaged = start("first");
         assertThat(damaged.current().documents()).isEmpty();
         awaitProblem(damaged, "has no local copy");
     }
@@ -374,13 +372,13 @@ class PostgresStoreIT {
                 .kind();
     }
 
-    private static void awaitProblem(ConfigStore store, String words) {
+    private static void awaitProblem(PostgresStore store, String words) {
         Waiting.until(
                 "the status says " + words,
                 () -> store.status().problems().toString().contains(words));
     }
 
-    private ConfigStore start(String name) {
+    private PostgresStore start(String name) {
         StoreConfig config = new StoreConfig(
                 StoreConfig.Type.POSTGRESQL, Optional.of(login("scrimp")), Duration.ofHours(1), Duration.ofHours(1));
         Peers peers = new Peers();

@@ -155,14 +155,18 @@ class InvitationIT {
         for (String name : List.of("moved", "invited-again")) {
             stop("lb2 lb");
             start("lb2", "lb", "--join", invite("lb1", name, "--role", "lb")).awaitLog("load balancer ready");
-            Path documents = directory.resolve("lb2/shared-configuration");
-            Waiting.until("it has caught up", () -> Files.exists(documents.resolve("applications.present.json")));
+            Path documents = directory.resolve("lb2/shared-configuration/documents.jsonl");
+            Waiting.until(
+                    "it has caught up",
+                    () -> Files.exists(documents) && Files.readString(documents).contains("applications/present"));
 
-            assertThat(documents.resolve("applications.former.json")).doesNotExist();
+            assertThat(documents).content().doesNotContain("applications/former");
             try (Stream<Path> files = Files.list(directory.resolve("lb2"))) {
                 assertThat(files.filter(file -> file.toString().contains("shared-configuration.before-")))
                         .singleElement()
-                        .matches(kept -> Files.exists(kept.resolve("applications.former.json")));
+                        .satisfies(kept -> assertThat(kept.resolve("documents.jsonl"))
+                                .content()
+                                .contains("applications/former"));
             }
         }
     }

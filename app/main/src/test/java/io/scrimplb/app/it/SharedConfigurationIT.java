@@ -62,19 +62,20 @@ class SharedConfigurationIT {
         fabric.plug("two");
         together();
         Waiting.until("both changes hold", () -> inFlight("one", SHOP) == 70 && inFlight("one", BLOG) == 60);
+        Waiting.until("they agree", () -> json("one", BLOG + "/revisions").equals(json("two", BLOG + "/revisions")));
         Waiting.until(
-                "they agree",
-                () -> inFlight("two", BLOG) == 60 && conflicts("two").size() == 1);
-        Waiting.until("both know the conflict", () -> conflicts("one").equals(conflicts("two")));
-        Waiting.until(
-                "the status names it",
-                () -> fabric.api("one", "/api/v1/status").contains("Two changes to applications/blog are in conflict"));
-        JsonNode loser = conflicts("one").get(0);
-        assertThat(loser.path("changes").toString()).isEqualTo("[{\"path\":\"/max-in-flight\",\"from\":60,\"to\":50}]");
+                "the loss is an event",
+                () -> fabric.output(
+                                "one",
+                                "curl",
+                                "-s",
+                                "--unix-socket",
+                                fabric.adminSocket("one"),
+                                "localhost/api/v1/events")
+                        .contains("configuration-change-lost"));
+        JsonNode loser = json("one", BLOG + "/revisions").at("/revisions/1");
+        assertThat(loser.path("state").asText()).isEqualTo("lost");
 
-        // A person decides, and then thinks better of it.
-        change("one", "DELETE", BLOG + "/conflicts/" + loser.path("revision").asText(), "", "saved on 2 of 2");
-        assertThat(conflicts("two")).isEmpty();
         change(
                 "two",
                 "POST",
@@ -102,10 +103,6 @@ class SharedConfigurationIT {
 
     private int inFlight(String host, String document) throws Exception {
         return json(host, document).path("max-in-flight").asInt();
-    }
-
-    private JsonNode conflicts(String host) throws Exception {
-        return json(host, BLOG + "/conflicts").path("conflicts");
     }
 
     private JsonNode json(String host, String path) throws Exception {

@@ -18,7 +18,6 @@ import io.scrimplb.app.core.store.StoreException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
 final class ConfigChanges {
@@ -77,41 +76,17 @@ final class ConfigChanges {
      * Saves a change to a configuration document, or only validates it if the request has {@code dry-run=true}.
      *
      * @param content the new document as a JSON object, or empty to delete the document
-     * @param decides the ids of the conflicting revisions that the change resolves
      * @param expected if present, the change fails unless the document's current revision has this id; see {@link
      *     Edit#expected}
      */
-    Reply save(
-            AdminRequest request,
-            DocumentKey key,
-            Optional<String> content,
-            Set<String> decides,
-            Optional<String> expected)
-            throws StoreException {
-        return save(request, key, content, decides, expected, List.of());
-    }
-
-    /**
-     * Saves or validates a patch to a configuration document.
-     *
-     * @param patched see {@link Edit#patched}
-     */
-    Reply save(
-            AdminRequest request,
-            DocumentKey key,
-            Optional<String> content,
-            Set<String> decides,
-            Optional<String> expected,
-            List<String> patched)
+    Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
             throws StoreException {
         Edit edit = new Edit(
                 key,
                 content,
                 expected,
-                decides,
                 request.caller().name(),
-                request.parameter("comment").orElse(""),
-                patched);
+                request.parameter("comment").orElse(""));
         if (request.isDryRun()) {
             Configuration before = store.current();
             Configuration candidate = before.with(candidate(edit, before));

@@ -19,17 +19,13 @@ import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.Optional;
-import java.util.Set;
-import java.util.stream.Stream;
 
 /**
- * Implements {@code /api/v1/config}, which exposes the documents of the shared configuration with their revisions and
- * conflicts. Thread-safe.
+ * Implements {@code /api/v1/config}, which exposes the documents of the shared configuration with their revisions. Thread-safe.
  *
  * <p>The {@code ETag} of a document is its revision id. A change with {@code If-Match} is rejected if the document was
  * modified in the meantime.
@@ -70,12 +66,10 @@ public final class ConfigResources {
                 // masked settings at /api/v1/effective-config.
                 operate("GET", ONE, this::read),
                 operate("GET", ONE + "/revisions/{revision}", this::revision),
-                operate("GET", ONE + "/conflicts", this::conflicts),
                 operate("PUT", ONE, this::put),
                 operate("PATCH", ONE, this::patch),
                 operate("DELETE", ONE, this::delete),
                 operate("POST", ONE + "/revert", this::revert),
-                operate("DELETE", ONE + "/conflicts/{revision}", this::dismiss),
                 new Resource("DELETE", "/api/v1/load-balancers/{name}", Access.OPERATE, this::forget));
     }
 
@@ -110,7 +104,7 @@ public final class ConfigResources {
             case CHANGED -> request.ifMatch().isPresent() ? 412 : 409;
             case INVALID -> 422;
             case LIMIT -> 409;
-            case DISK -> 507;
+
             case CLOSED, UNAVAILABLE -> 503;
             case UNKNOWN -> 504;
         };
@@ -121,12 +115,9 @@ public final class ConfigResources {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
         ArrayNode documents = json.putArray("documents");
         store.current().documents().forEach((key, document) -> {
-            boolean shown =
-                    document.content().isPresent() || !document.conflicts().isEmpty();
-            if (shown && kind.map(key.kind()::equals).orElse(true)) {
+            if (document.content().isPresent() && kind.map(key.kind()::equals).orElse(true)) {
                 ObjectNode one = documents.addObject().put("document", key.toString());
                 RevisionJson.write(document.current(), one);
-                one.put("conflicts", document.conflicts().size());
             }
         });
         StoreStatus status = store.status();
@@ -203,9 +194,7 @@ public final class ConfigResources {
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {
-        // Search the conflicts before the history, since a revision can appear in both. Only the entry among the
-        // conflicts shows how the document will look if the user picks that revision.
-        return Stream.concat(document(key).conflicts().stream(), store.history(key).stream())
+        return store.history(key).stream()
                 .filter(revision -> revision.id().equals(id))
                 .findFirst();
     }
@@ -216,32 +205,16 @@ public final class ConfigResources {
                         + key + "/revisions lists the available revisions"));
     }
 
-    /** Returns the conflicts of a document, each with a diff against the current revision. */
-    private Reply conflicts(AdminRequest request, DocumentKey key) {
-        Document document = document(key);
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        RevisionJson.write(document.current(), json.putObject("current"));
-        ArrayNode conflicts = json.putArray("conflicts");
-        for (Revision conflict : document.conflicts()) {
-            ObjectNode one = conflicts.addObject();
-            RevisionJson.write(conflict, one);
-            conflict.content().ifPresent(content -> one.set("content", DocumentContent.read(content)));
-            JsonDiff.write(
-                    RevisionJson.content(document.current()), RevisionJson.content(conflict), one.putArray("changes"));
-        }
-        return Reply.jsonLine(200, json);
-    }
-
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
         String content = DocumentContent.read(request.text()).toString();
-        return changes.save(request, key, Optional.of(content), Set.of(), changes.expected(request, key));
+        return changes.save(request, key, Optional.of(content), changes.expected(request, key));
     }
 
     private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {
         if (store.current().content(key).isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
-        return changes.save(request, key, Optional.empty(), Set.of(), changes.expected(request, key));
+        return changes.save(request, key, Optional.empty(), changes.expected(request, key));
     }
 
     /** Applies a JSON merge patch (RFC 7396), creating the document if it does not exist. */
@@ -255,8 +228,7 @@ public final class ConfigResources {
             Optional<String> basis = changes.basis(request, key, current);
             ObjectNode after = MergePatch.apply(before, patch);
             try {
-                return changes.save(
-                        request, key, Optional.of(after.toString()), Set.of(), basis, MergePatch.keys(patch));
+                return changes.save(request, key, Optional.of(after.toString()), basis);
             } catch (StoreException e) {
                 if (e.kind() != StoreException.Kind.CHANGED || !repeats || tries == MAX_TRIES) {
                     throw e;
@@ -266,24 +238,14 @@ public final class ConfigResources {
     }
 
     /**
-     * Restores the requested revision, or by default undoes the last change. Restoring a conflicting revision also
-     * resolves that conflict.
+     * Restores the requested revision, or by default undoes the last change.
      */
     private Reply revert(AdminRequest request, DocumentKey key) throws StoreException {
         Document document = document(key);
         Optional<String> wanted = request.parameter(REVISION).or(() -> beforeLastChange(key, document.current()));
         Optional<String> content = wanted.isPresent() ? find(key, wanted.get()).content() : Optional.empty();
-        List<String> decides = new ArrayList<>();
-        document.conflicts().stream()
-                .map(Revision::id)
-                .filter(id -> wanted.equals(Optional.of(id)))
-                .forEach(decides::add);
-        return changes.save(
-                request,
-                key,
-                content,
-                Set.copyOf(decides),
-                changes.basis(request, key, Optional.of(document.current())));
+
+        return changes.save(request, key, content, changes.basis(request, key, Optional.of(document.current())));
     }
 
     /**
@@ -296,17 +258,6 @@ public final class ConfigResources {
                 .filter(before -> before.content().equals(current.content()))
                 .map(same -> beforeLastChange(key, same))
                 .orElse(parent);
-    }
-
-    /** Resolves a conflict in favour of the current revision. */
-    private Reply dismiss(AdminRequest request, DocumentKey key) throws StoreException {
-        Revision current = document(key).current();
-        return changes.save(
-                request,
-                key,
-                current.content(),
-                Set.of(request.variable(REVISION)),
-                changes.basis(request, key, Optional.of(current)));
     }
 
     private Reply forget(AdminRequest request) {

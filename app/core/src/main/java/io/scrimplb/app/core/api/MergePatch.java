@@ -1,9 +1,7 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.util.List;
 
 /** JSON merge patch (RFC 7396). */
 final class MergePatch {
@@ -28,16 +26,5 @@ final class MergePatch {
             }
         });
         return merged;
-    }
-
-    /** Returns the keys that a patch sets or removes, as JSON pointers (RFC 6901). */
-    static List<String> keys(JsonNode patch) {
-        if (!patch.isObject() || patch.isEmpty()) {
-            return List.of("");
-        }
-        return patch.properties().stream()
-                .flatMap(entry -> keys(entry.getValue()).stream()
-                        .map(inner -> JsonPointer.empty().appendProperty(entry.getKey()) + inner))
-                .toList();
     }
 }

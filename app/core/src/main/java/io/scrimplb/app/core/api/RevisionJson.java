@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
-import io.scrimplb.app.core.store.Provenance;
 import io.scrimplb.app.core.store.Revision;
 
 /** Converts revisions to JSON for the admin API. */
@@ -25,13 +24,12 @@ final class RevisionJson {
         if (revision.id().equals(document.current().id())) {
             return "current";
         }
-        if (document.conflicts().stream().anyMatch(conflict -> conflict.id().equals(revision.id()))) {
-            return "conflict";
+        if (document.lost().contains(revision)) {
+            return "lost";
         }
         // An edit that is newer than the current revision must have been refused. This happens when someone writes
         // invalid settings directly to the database.
-        boolean refused = document.conflicts().isEmpty()
-                && revision.provenance().equals(Provenance.EDIT)
+        boolean refused = !revision.time().isBefore(document.current().time())
                 && revision.number() > document.current().number();
         return refused ? "refused" : "replaced";
     }

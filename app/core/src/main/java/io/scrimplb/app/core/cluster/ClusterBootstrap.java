@@ -308,7 +308,7 @@ public final class ClusterBootstrap {
     /** Keeps the documents of a former cluster from being merged into the cluster that this load balancer joins. */
     private static void setAsideSharedConfiguration(Path state) throws IOException {
         StateDirectory documents = new StateDirectory(state).below(StateDirectory.SHARED_CONFIGURATION);
-        if (!documents.names(".json").isEmpty()) {
+        if (documents.names("").stream().anyMatch(name -> name.contains(".json"))) {
             Path kept = Path.of(documents.path() + ".before-" + Instant.now().getEpochSecond());
             Files.move(documents.path(), kept);
             log.warn(

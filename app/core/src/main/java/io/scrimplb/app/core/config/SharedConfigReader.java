@@ -18,6 +18,8 @@ import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.membership.Origin;
+import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.util.ArrayList;
@@ -124,7 +126,7 @@ public final class SharedConfigReader {
                 // A document of an unknown kind has no parsed settings to remove.
             }
         }
-        text.ifPresent(content -> document(kind, name, content));
+        text.ifPresent(content -> document(kind, name, content, stampMillis));
     }
 
     /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
@@ -143,7 +145,7 @@ public final class SharedConfigReader {
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 
-    private void document(String kind, String name, String text) {
+    private void document(String kind, String name, String text, long stampMillis) {
         ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
         ProblemList found = new ProblemList();
         boolean acme = kind.equals(DocumentSchema.DEFAULTS) && name.equals(ACME);
@@ -164,14 +166,14 @@ public final class SharedConfigReader {
             new DocumentParser(kind + "/" + name, found)
                     .parse(text, false)
                     .map(node -> node.from(origin))
-                    .ifPresent(node -> read(kind, type, name, node, found));
+                    .ifPresent(node -> read(kind, type, name, node, stampMillis, found));
         }
         if (!found.isEmpty()) {
             problems.put(kind + "/" + name, found.list());
         }
     }
 
-    private void read(String kind, ObjectType type, String name, ConfigNode node, ProblemList found) {
+    private void read(String kind, ObjectType type, String name, ConfigNode node, long stampMillis, ProblemList found) {
         ConfigNode whole = kind.equals(DocumentSchema.STATIC_BACKENDS) ? named(name, node, found) : node;
         Optional<Values> read = new SchemaReader(found, DocumentSchema::typeOf).read(type, whole, "");
         if (read.isEmpty()) {
@@ -199,7 +201,10 @@ public final class SharedConfigReader {
                 checks.checkStaticBackends(List.of(values));
                 if (found.isEmpty()) {
                     ApplicationDefinition backend = LoadBalancerSchema.staticBackend(values, AllowedDirs.ANY);
-                    staticBackends.add(-ApplicationDefinition.find(staticBackends, backend.name()) - 1, backend);
+                    var origin = new Origin(Origin.Kind.DOCUMENT, kind + "/" + name, stampMillis);
+                    staticBackends.add(
+                            -ApplicationDefinition.find(staticBackends, backend.name()) - 1,
+                            backend.withApplication(backend.application().withOrigin(origin)));
                 }
             }
         }

@@ -13,9 +13,6 @@ public final class AppMetrics {
             "scrimp_tunnels",
             "Open tunnels. A load balancer counts tunnels from backends, and a backend counts tunnels to"
                     + " load balancers.");
-    public static final Descriptor CONFIG_CONFLICTS = new Descriptor(
-            "scrimp_config_conflicts",
-            "Documents of the shared configuration that were changed on both sides of a network partition.");
     public static final Descriptor MEMBERS =
             new Descriptor("scrimp_members", "Members of the cluster, including this one.");
     public static final Descriptor MEMBER_CHANGES =

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the entries of a {@link ReplicatedTable} in a map and in one file, one entry per line.
+ * Stores the entries of a {@link ReplicatedTable} in a map and in one file.
  * Configure it before calling {@link #load}.
  * Afterwards, only the table's worker may change it, but any thread may read it.
  */
@@ -115,6 +115,11 @@ public final class MapStorage<V> implements TableStorage<V> {
         if (!entries.isEmpty()) {
             file.holds(text());
         }
+    }
+
+    /** Adds entries that are already on disk elsewhere. Neither saves them nor notifies the listeners. */
+    public void preload(List<V> saved) {
+        mergeIntoMap(saved);
     }
 
     private Supplier<String> text() {

@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -70,19 +69,7 @@ public final class ReplicatedTable<V> implements AutoCloseable {
      */
     public void open(FeatureContext context, String notReadyReason) {
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(notReadyReason));
-        openWithReadiness(context::isCaughtUp);
-    }
-
-    /**
-     * Starts replicating a table that must be up to date before clients are served. The caller must add {@link
-     * #isCaughtUp} to its readiness check.
-     *
-     * <p>Once the load balancer is serving clients, it stays ready while it fetches entries from new peers.
-     *
-     * @param isServing tests whether this load balancer has started serving clients; called on any thread
-     */
-    public void openWithReadiness(BooleanSupplier isServing) {
-        open(new TableExchange.Readiness(isServing, roster));
+        open(new TableExchange.Readiness(context::isCaughtUp, roster));
     }
 
     private void open(TableExchange.@Nullable Readiness readiness) {
@@ -140,14 +127,6 @@ public final class ReplicatedTable<V> implements AutoCloseable {
      */
     public void push(List<V> entries) {
         exchange.push(entries);
-    }
-
-    /**
-     * Synchronizes the table with every peer now, instead of at the next regular interval. Both sides fetch the entries
-     * that they lack. Must be called on the worker.
-     */
-    public void compareNow() {
-        exchange.compareNow();
     }
 
     /**

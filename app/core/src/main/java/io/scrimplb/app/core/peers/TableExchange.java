@@ -213,14 +213,6 @@ final class TableExchange<V> {
                 .forEach(peers::unsubscribe);
     }
 
-    void compareNow() {
-        for (Member peer : others) {
-            if (!running.containsKey(peer.id())) {
-                new Comparison(peer).start(true);
-            }
-        }
-    }
-
     PeerState stateOf(String peer) {
         if (completed.containsKey(peer)) {
             return PeerState.FETCHED;

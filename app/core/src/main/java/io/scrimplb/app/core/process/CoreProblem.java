@@ -31,21 +31,11 @@ public enum CoreProblem implements ProblemCode {
             "{machine} needs a restart",
             "The changes to {keys} take effect only after a restart.",
             "Restart the {role}, or revert the changes and run 'scrimp reload'.")),
-    CONFIGURATION_CONFLICT(warning(
-            "configuration conflict",
-            "Two changes to {name} are in conflict",
-            "Two load balancers changed the same key independently, and only the later value is in" + " effect.",
-            "Choose one of the changes in the console or at /api/v1/config/{name}/conflicts.")),
     SHARED_CONFIGURATION_INVALID(warning(
             "shared configuration",
             "Part of the shared configuration has no effect on {machine}",
             "{error}.",
             "Correct the document, or revert its last change.")),
-    SHARED_CONFIGURATION_NOT_SAVED(warning(
-            "shared configuration",
-            "{machine} cannot save the shared configuration",
-            "{count} documents cannot be written to {directory}: {error}.",
-            "Check the free space and the permissions of that directory.")),
     STATE_NOT_SAVED(warning(
             "state-dir",
             "{machine} cannot save its state",

@@ -46,15 +46,7 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         return Difference.by(document -> document.current().key(), before.documents.values(), documents.values());
     }
 
-    /** Returns the keys of the documents with conflicts for an operator to resolve. */
-    public List<DocumentKey> conflicting() {
-        return documents.values().stream()
-                .filter(document -> !document.conflicts().isEmpty())
-                .map(document -> document.current().key())
-                .toList();
-    }
-
-    /** Returns a copy with one document updated to the given revision. The document's conflicts are cleared. */
+    /** Returns a copy with one document updated to the given revision.  */
     public Configuration with(Revision revision) {
         SortedMap<DocumentKey, Document> changed = new TreeMap<>(documents);
         changed.put(revision.key(), new Document(revision, List.of()));

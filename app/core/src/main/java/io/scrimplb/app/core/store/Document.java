@@ -6,15 +6,12 @@ import java.util.Optional;
 /**
  * The current state of a configuration document. Immutable.
  *
- * <p>If two concurrent changes set the same key, one change wins. The losing change is kept in a separate revision,
- * called a conflict.
- *
  * @param current the effective revision, which has no content if the document was deleted
- * @param conflicts the conflicts that no operator has {@linkplain Edit#decides resolved} yet; usually empty
+ * @param lost the revisions in the history that were overruled by a concurrent, later edit; usually empty
  */
-public record Document(Revision current, List<Revision> conflicts) {
+public record Document(Revision current, List<Revision> lost) {
     public Document {
-        conflicts = List.copyOf(conflicts);
+        lost = List.copyOf(lost);
     }
 
     /** Returns the content as a JSON object, or empty if the document was deleted. */

@@ -1,8 +1,6 @@
 package io.scrimplb.app.core.store;
 
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A request to change one document.
@@ -10,29 +8,17 @@ import java.util.Set;
  * @param content the new content as a JSON object, or empty to delete the document
  * @param expected if present, the edit fails unless the current revision has this id. Use {@link #NO_DOCUMENT} to
  *     require that the document does not exist
- * @param decides the ids of the conflicting revisions that this edit resolves
  * @param author the name of the token or program making the change
  * @param comment the reason for the change; may be empty
- * @param patched the keys named in a patch request, as JSON pointers; empty if the whole document was sent
  */
 public record Edit(
-        DocumentKey key,
-        Optional<String> content,
-        Optional<String> expected,
-        Set<String> decides,
-        String author,
-        String comment,
-        List<String> patched) {
+        DocumentKey key, Optional<String> content, Optional<String> expected, String author, String comment) {
+
     /** The value of {@code expected} that requires the document not to exist. */
     public static final String NO_DOCUMENT = "none";
 
     public static final int MAX_COMMENT_CHARS = 500;
     private static final int MAX_AUTHOR_CHARS = 100;
-
-    public Edit {
-        decides = Set.copyOf(decides);
-        patched = List.copyOf(patched);
-    }
 
     /**
      * Performs the checks common to all stores and returns the content in compact form.

@@ -16,8 +16,7 @@ import java.util.Optional;
  * @param id a hash of the other fields, as 32 hexadecimal digits
  * @param number the revision's position in the history, starting at 1. It is always greater than the parents' numbers.
  *     Concurrent revisions can share a number
- * @param parents the IDs of the revisions that this revision replaces. A merge or conflict resolution has several
- *     parents
+ * @param parents the ID of the revision on which this revision is based, unless it is the first
  * @param content a JSON object, or empty if the document was deleted
  * @param author the name of the token or program that made the change
  * @param time the time of the change, to the millisecond. It is later than the time of the parents
@@ -31,41 +30,21 @@ public record Revision(
         Optional<String> content,
         String author,
         Instant time,
-        String comment,
-        Provenance provenance) {
-    /**
-     * Orders revisions from oldest to newest. The revision number is compared before the timestamp, so a revision
-     * follows its parents even if its author's clock was wrong.
-     */
-    public static final Comparator<Revision> HISTORY = Comparator.comparingLong(Revision::number)
-            .thenComparing(Revision::time)
-            .thenComparing(Revision::id);
+        String comment) {
 
     /**
-     * Resolves conflicts between concurrent revisions. The most recent revision sorts last and wins. Ties are broken by
+     *  The most recent revision sorts last and wins. Ties are broken by
      * number and ID, so that all load balancers agree.
      */
-    public static final Comparator<Revision> PRECEDENCE =
-            Comparator.comparing(Revision::time).thenComparing(HISTORY);
+    public static final Comparator<Revision> PRECEDENCE = Comparator.comparing(Revision::time)
+            .thenComparingLong(Revision::number)
+            .thenComparing(Revision::id);
 
     /** An id has 128 bits, enough to rule out accidental collisions. */
     private static final int ID_DIGITS = 32;
 
     public Revision {
         parents = List.copyOf(parents);
-    }
-
-    /** Creates a revision for an ordinary edit, as opposed to a merge or a conflict. */
-    public Revision(
-            String id,
-            DocumentKey key,
-            long number,
-            List<String> parents,
-            Optional<String> content,
-            String author,
-            Instant time,
-            String comment) {
-        this(id, key, number, parents, content, author, time, comment, Provenance.EDIT);
     }
 
     /** Creates a revision, computing its id and number. */
@@ -84,12 +63,7 @@ public record Revision(
 
     /** Returns a copy whose id is computed from the other fields. */
     public Revision withId() {
-        return new Revision(expectedId(), key, number, parents, content, author, time, comment, provenance);
-    }
-
-    /** Returns a copy with the given provenance and a recomputed id. */
-    public Revision with(Provenance other) {
-        return new Revision("", key, number, parents, content, author, time, comment, other).withId();
+        return new Revision(expectedId(), key, number, parents, content, author, time, comment);
     }
 
     /** Returns whether the id matches the other fields. */
@@ -107,11 +81,7 @@ public record Revision(
         add(all, author);
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
-        // IDs must survive a migration to the database, which does not store the provenance field. So hash this field
-        // only for conflict revisions, which are never migrated.
-        if (provenance.kind() == Provenance.Kind.CONFLICT) {
-            provenance.keys().forEach(lost -> add(all, lost));
-        }
+
         return JdkCrypto.hex(JdkCrypto.sha256(all.toByteArray())).substring(0, ID_DIGITS);
     }
 

@@ -15,8 +15,7 @@ public final class StoreException extends Exception {
         INVALID,
         /** A limit on the number or size of documents would be exceeded. */
         LIMIT,
-        /** The disk is full or cannot be written. */
-        DISK,
+
         /** The database cannot be used now. */
         UNAVAILABLE,
         /** The store is closed. */

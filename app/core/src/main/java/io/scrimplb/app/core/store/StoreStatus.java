@@ -20,8 +20,7 @@ public record StoreStatus(List<Problem> problems, Optional<Following> following)
          * changes from its peers.
          */
         PULL,
-        /** The load balancer cannot use the database, and gets the changes from a peer instead. */
-        CLUSTER,
+
         /** No changes arrive, and the load balancer uses its last known configuration. */
         COPY
     }

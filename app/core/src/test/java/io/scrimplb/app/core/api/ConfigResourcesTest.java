@@ -60,7 +60,6 @@ final class ConfigResourcesTest {
         network.join("lb-a", peers);
         store = new EmbeddedStore(new StateDirectory(directory), RULES, peers, roster);
         assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
-        store.start();
         resources = new ConfigResources(store, RULES, roster).resources();
     }
 

@@ -223,8 +223,9 @@ final class TableExchangeTest {
         source.rows.merge(rows(1));
         Copy paused = start(b);
         fleet.run(1_000);
-        // The answer to this request and the next offer both arrive during the pause.
-        paused.table.compareNow();
+        // A third load balancer makes it ask again. The answer and the next offer both arrive during the pause.
+        start(fleet.hosts.get(2));
+        fleet.run(0);
         b.freeze(20_000);
         fleet.run(15_000);
         fleet.loss = 1;

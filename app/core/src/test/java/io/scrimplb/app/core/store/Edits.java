@@ -1,30 +1,21 @@
 package io.scrimplb.app.core.store;
 
-import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** The usual {@link Edit}s of tests. */
 public final class Edits {
     private Edits() {}
 
     public static Edit put(DocumentKey key, String content, String author, String comment) {
-        return new Edit(key, Optional.of(content), Optional.empty(), Set.of(), author, comment, List.of());
+        return new Edit(key, Optional.of(content), Optional.empty(), author, comment);
     }
 
     public static Edit delete(DocumentKey key, String author, String comment) {
-        return new Edit(key, Optional.empty(), Optional.empty(), Set.of(), author, comment, List.of());
+        return new Edit(key, Optional.empty(), Optional.empty(), author, comment);
     }
 
     /** The same edit, but only if this revision is still the current one. */
     public static Edit ifCurrent(Edit edit, String revision) {
-        return new Edit(
-                edit.key(),
-                edit.content(),
-                Optional.of(revision),
-                edit.decides(),
-                edit.author(),
-                edit.comment(),
-                List.of());
+        return new Edit(edit.key(), edit.content(), Optional.of(revision), edit.author(), edit.comment());
     }
 }

@@ -101,12 +101,6 @@ public enum FleetProblem implements ProblemCode {
             "Notifications from the database do not arrive, so this load balancer polls for changes"
                     + " every {seconds} s.",
             "Check whether a firewall or a connection pool in front of the database drops the" + " notifications.")),
-    DATABASE_UNREACHABLE(warning(
-            "shared configuration",
-            "{machine} cannot use the database",
-            "The database cannot be used ({error}), so this load balancer gets configuration changes from the other"
-                    + " load balancers.",
-            "Check the connection from this machine to the database.")),
     DATABASE_DOWN(warning(
             "shared configuration",
             "{machine} cannot use the database",

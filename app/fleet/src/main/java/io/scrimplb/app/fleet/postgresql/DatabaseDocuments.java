@@ -14,19 +14,18 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Keeps an up-to-date copy of the database's configuration documents in memory, and writes edits to the database.
  * Thread-safe.
  */
-final class DatabaseDocuments implements PeerExchange.Store {
+final class DatabaseDocuments {
     /**
-     * The API lists a document's current revision and up to 100 earlier ones. The embedded store has the same limit.
+     * The API lists a document's current revision and up to 100 earlier ones.
      */
     static final int MAX_HISTORY = 101;
 
@@ -42,7 +41,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private final Duration lockWait;
     private final Path copy;
     private final Runnable changed;
-    private final AtomicReference<Mirror> mirror = new AtomicReference<>(Mirror.EMPTY);
+    private volatile Mirror mirror = Mirror.EMPTY;
     private final CountDownLatch tried = new CountDownLatch(1);
 
     private volatile Optional<String> failure = Optional.of("it has not responded yet");
@@ -71,7 +70,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
      * @param limit the maximum time to wait
      */
     void start(Mirror saved, Duration limit) {
-        mirror.set(saved);
+        mirror = saved;
         follower.start();
         try {
             var unused = tried.await(limit.toMillis(), TimeUnit.MILLISECONDS);
@@ -80,9 +79,8 @@ final class DatabaseDocuments implements PeerExchange.Store {
         }
     }
 
-    @Override
-    public Mirror mirror() {
-        return Objects.requireNonNull(mirror.get());
+    Mirror mirror() {
+        return mirror;
     }
 
     /** Returns the error from the last read, or empty if it succeeded. */
@@ -94,25 +92,13 @@ final class DatabaseDocuments implements PeerExchange.Store {
         return follower.isPushBroken();
     }
 
-    @Override
-    public long lastRead() {
+    /** Returns when the last successful read began, on the clock of {@link ChangeLogFollower#millis}. */
+    long lastRead() {
         return lastRead;
     }
 
-    @Override
-    public void readSoon() {
+    void readSoon() {
         follower.readSoon();
-    }
-
-    /** Adopts another load balancer's copy of the documents. The next database read confirms or replaces the copy. */
-    @Override
-    public boolean adopt(Mirror other, Mirror.Position lost) {
-        Mirror now = mirror.updateAndGet(
-                own -> (other.serial() > own.serial() || own.position().equals(lost)) && !own.isUnknownTo(other)
-                        ? other
-                        : own);
-        follower.readSoon();
-        return other.equals(now);
     }
 
     private Mirror read() throws SQLException {
@@ -152,11 +138,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
                     "it has none of the documents that this load balancer knows, so it seems to have lost its"
                             + " data; restore it, or to accept the loss, stop all load balancers and delete " + copy);
         }
-        // Discard the result if the documents were replaced with a peer's copy during this read. In that case, another
-        // database read is already scheduled.
-        if (mirror.compareAndSet(known, read)) {
-            lastRead = began;
-        }
+        
+        mirror = read;
+        lastRead = began;
         failure = Optional.empty();
         if (!read.equals(known)) {
             changed.run();
@@ -180,7 +164,11 @@ final class DatabaseDocuments implements PeerExchange.Store {
             Optional<ChangeLog.Change> saved =
                     write(edit, content, edit.expected().isPresent() ? seen.serial() : Long.MAX_VALUE);
             if (saved.isPresent()) {
-                follower.readSoon();
+                try {
+                    read();
+                } catch (SQLException e) {
+                    // The change is saved anyway. The failed read is reported in the status, and retried.
+                }
                 return saved.get();
             }
         }
@@ -190,10 +178,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private Optional<String> check(Edit edit, Mirror seen) throws StoreException {
         Optional<Mirror.Entry> entry = seen.entry(edit.key());
         Optional<String> content = edit.checkedContent(entry.flatMap(Mirror.Entry::inForce));
-        if (!edit.decides().isEmpty()) {
-            throw new StoreException(
-                    Kind.CHANGED, edit.key() + " has no conflict; conflicts cannot occur with a database store");
-        }
+
         if (entry.isEmpty() && content.isEmpty()) {
             throw new StoreException(Kind.CHANGED, "there is no document " + edit.key());
         }

@@ -20,8 +20,7 @@ final class Mirror {
     static final int MAX_DELETED = 1_000;
 
     /**
-     * Maximum number of documents in a snapshot. This is a safeguard against running out of memory because of a faulty
-     * peer or a manual edit of the database. In normal operation, the database holds at most half as many.
+     * Maximum number of documents in a snapshot. This is a safeguard against running out of memory because of a manual edit of the database. In normal operation, the database holds at most half as many.
      */
     static final int MAX_ENTRIES = 40_000;
 

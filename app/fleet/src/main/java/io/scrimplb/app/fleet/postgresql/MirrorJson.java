@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Converts {@link Mirror} entries to and from JSON. The JSON is saved to disk and sent to other load balancers.
+ * Converts {@link Mirror} entries to and from JSON. The JSON is saved to disk.
  * Thread-safe.
  */
 final class MirrorJson {

@@ -3,8 +3,10 @@ package io.scrimplb.app.fleet.postgresql;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
@@ -50,7 +52,7 @@ public final class PostgresStore implements ConfigStore {
     public static final Descriptor CONFIG_WAY = new Descriptor(
             "scrimp_config_way",
             "How configuration changes reach this load balancer: 'push' (database notifications), 'pull'"
-                    + " (polling), 'cluster' (through another load balancer) or 'copy' (no changes arrive, so the"
+                    + " (polling) or 'copy' (no changes arrive, so the"
                     + " last good copy is used). The current mode has the value 1, and the others 0. Only with"
                     + " PostgreSQL.");
     public static final Descriptor CONFIG_SERIAL = new Descriptor(
@@ -78,8 +80,11 @@ public final class PostgresStore implements ConfigStore {
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
 
-    /** A {@code save} call that has committed its change, and is now waiting for all load balancers to apply it. */
-    private record PendingSave(ChangeLog.Change change, long deadline, CompletableFuture<SaveResult> result) {}
+    /** Tells a peer the serial number of a new change. The peer answers once it has read the change from the database. */
+    private static final Question<Serial, String> APPLIED =
+            new Question<>("database-change", Codec.of(Serial.class), Codec.TEXT).withResendInterval(TICK);
+
+    private record Serial(long number) {}
 
     private final Duration pullInterval;
     private final LastGoodCopy copy;
@@ -97,9 +102,6 @@ public final class PostgresStore implements ConfigStore {
      */
     private volatile Mirror published = Mirror.EMPTY;
 
-    // Accessed only on the store's worker thread.
-    private final PeerExchange exchange;
-    private final List<PendingSave> pendingSaves = new ArrayList<>();
     private List<Problem> refusals = List.of();
     private Way logged = Way.PUSH;
     private long notPullingAt = ChangeLogFollower.millis();
@@ -108,7 +110,6 @@ public final class PostgresStore implements ConfigStore {
     private volatile boolean caughtUp;
     private volatile boolean restored;
     private volatile boolean loaded;
-    private volatile long startedAt;
     private volatile boolean started;
     private volatile boolean closed;
 
@@ -130,7 +131,6 @@ public final class PostgresStore implements ConfigStore {
                 new ChangeLog(rules),
                 copy.file(),
                 this::changed);
-        exchange = new PeerExchange(documents, peers, worker, this::update);
     }
 
     /**
@@ -147,7 +147,8 @@ public final class PostgresStore implements ConfigStore {
         restored = saved.isPresent();
         documents.start(saved.orElse(Mirror.EMPTY), restored ? START_WITH_COPY : START_WITHOUT_COPY);
         update();
-        ConfigStore.super.open(context);
+        context.addProblems(() -> status.problems());
+        context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(NOT_READY));
         Metrics metrics = context.metrics();
         for (Way way : Way.values()) {
             metrics.gauge(
@@ -157,12 +158,12 @@ public final class PostgresStore implements ConfigStore {
                     way.name().toLowerCase(Locale.ROOT));
         }
         metrics.gauge(CONFIG_SERIAL, () -> published.serial());
-        exchange.open();
+        peers.answerLater(APPLIED, worker, (peer, serial) -> confirm(serial));
     }
 
     @Override
     public void start() {
-        startedAt = ChangeLogFollower.millis();
+
         // The pause detector takes a long gap in activity to mean that the process was suspended. Waiting for the
         // database during startup can cause such a gap, so reset the detector.
         pauses.caughtUpTo(Long.MAX_VALUE);
@@ -183,23 +184,13 @@ public final class PostgresStore implements ConfigStore {
         }
     }
 
-    /** Returns whether a configuration, even an empty one, has been loaded from the database, the disk or a peer. */
+    /** Returns whether a configuration, even an empty one, has been loaded from the database or the disk. */
     private boolean hasCopy() {
-        return restored
-                || caughtUp
-                || documents.lastRead() != Long.MIN_VALUE
-                || documents.mirror().serial() > 0;
-    }
-
-    private void execute(Runnable task) {
-        worker.execute(() -> {
-            task.run();
-            update();
-        });
+        return restored || documents.lastRead() != Long.MIN_VALUE;
     }
 
     /**
-     * Publishes changes, updates the status and completes pending saves. Runs after each change, message and timer
+     * Publishes changes and updates the status. Runs after each change and timer
      * tick.
      */
     private void update() {
@@ -209,27 +200,9 @@ public final class PostgresStore implements ConfigStore {
         if (started && pauses.isStale()) {
             documents.readSoon();
         }
-        exchange.tick(published.position(), documents.failure().isEmpty());
-        updateStatus();
-        caughtUp = caughtUp || hasLatest();
-        pendingSaves.removeIf(this::finish);
-    }
 
-    /**
-     * Returns whether the local configuration can be considered up to date. While the database is unreadable, we decide
-     * by comparing versions with the other load balancers.
-     */
-    private boolean hasLatest() {
-        if (documents.failure().isEmpty()) {
-            return true;
-        }
-        Map<String, Long> serials = exchange.serials();
-        boolean waited = ChangeLogFollower.millis() - startedAt >= REPLICATION_MILLIS;
-        boolean allAnswered = peers.view().isPresent() && serials.keySet().containsAll(peers.otherIds());
-        return started
-                && (allAnswered || waited)
-                && serials.values().stream().allMatch(serial -> serial <= published.serial())
-                && (hasCopy() || exchange.anyConnected());
+        updateStatus();
+        caughtUp = restored || readAt != Long.MIN_VALUE;
     }
 
     private void publish() {
@@ -258,7 +231,7 @@ public final class PostgresStore implements ConfigStore {
         Optional<String> failure = documents.failure();
         Way now;
         if (failure.isPresent()) {
-            now = exchange.anyConnected() ? Way.CLUSTER : Way.COPY;
+            now = Way.COPY;
         } else {
             now = documents.isPushBroken() ? Way.PULL : Way.PUSH;
         }
@@ -285,7 +258,7 @@ public final class PostgresStore implements ConfigStore {
     private Problem explain(Way fallback, String failure) {
         return switch (fallback) {
             case PULL -> FleetProblem.DATABASE_NOTIFICATIONS_LOST.of(pullInterval.toSeconds());
-            case CLUSTER -> FleetProblem.DATABASE_UNREACHABLE.of(failure);
+
             default ->
                 hasCopy()
                         ? FleetProblem.DATABASE_DOWN.of(failure)
@@ -293,30 +266,23 @@ public final class PostgresStore implements ConfigStore {
         };
     }
 
-    /**
-     * Completes a pending save once all load balancers have the change or the deadline has passed. Returns whether it
-     * was completed.
-     */
-    private boolean finish(PendingSave waiting) {
-        Map<String, Long> serials = new HashMap<>();
-        peers.otherIds().forEach(id -> serials.put(id, exchange.serials().getOrDefault(id, 0L)));
-        peers.view().ifPresent(view -> serials.put(view.self().id(), published.serial()));
-        Map<String, String> late = new HashMap<>();
-        serials.forEach((id, serial) -> {
-            if (serial < waiting.change().serial()) {
-                late.put(id, "has not confirmed it yet");
-            }
-        });
-        boolean done = late.isEmpty() || closed || ChangeLogFollower.millis() >= waiting.deadline();
-        if (done) {
-            Replication all = roster.replication(serials.keySet(), late);
-            // Report the change as final even if some load balancers have not confirmed it. They all write to the same
-            // database, so no conflicting change can turn up later.
-            waiting.result()
-                    .complete(new SaveResult(
-                            waiting.change().revision(), new Replication(all.on(), all.missing(), false)));
+    private CompletableFuture<String> confirm(Serial serial) {
+        if (published.serial() >= serial.number()) {
+            return CompletableFuture.completedFuture("");
         }
-        return done;
+        documents.readSoon();
+        return Peers.noAnswer();
+    }
+
+    /** The change is final even without confirmations, because all load balancers write to the same database. */
+    private SaveResult resultOf(ChangeLog.Change change, Set<String> confirmed) {
+        update();
+        Map<String, String> late = new HashMap<>();
+        if (published.serial() < change.serial()) {
+            peers.view().ifPresent(view -> late.put(view.self().id(), "has not read it yet"));
+        }
+        Replication all = roster.replication(confirmed, late);
+        return new SaveResult(change.revision(), new Replication(all.on(), all.missing(), false));
     }
 
     @Override
@@ -325,9 +291,13 @@ public final class PostgresStore implements ConfigStore {
             throw StoreException.closed();
         }
         ChangeLog.Change change = documents.save(edit);
-        CompletableFuture<SaveResult> result = new CompletableFuture<>();
-        execute(() ->
-                pendingSaves.add(new PendingSave(change, ChangeLogFollower.millis() + REPLICATION_MILLIS, result)));
+        CompletableFuture<SaveResult> result = peers.ask(
+                        APPLIED,
+                        peers.otherIds(),
+                        new Serial(change.serial()),
+                        Duration.ofMillis(REPLICATION_MILLIS),
+                        worker)
+                .thenCompose(answers -> worker.submit(() -> resultOf(change, answers.keySet())));
         SaveResult unconfirmed = new SaveResult(change.revision(), new Replication(Set.of("the database"), Map.of()));
         try {
             return result.get(2 * REPLICATION_MILLIS, TimeUnit.MILLISECONDS);
@@ -364,7 +334,7 @@ public final class PostgresStore implements ConfigStore {
         return status;
     }
 
-    @Override
+    /** Returns whether the listeners have the documents of the database or, during an outage, of the local copy. */
     public boolean isCaughtUp() {
         return caughtUp && !(started && pauses.isStale());
     }
@@ -372,7 +342,7 @@ public final class PostgresStore implements ConfigStore {
     @Override
     public void close() {
         closed = true;
-        worker.execute(() -> pendingSaves.removeIf(this::finish));
+
         worker.close(CLOSE_LIMIT);
         copyWriter.execute(this::writeCopy);
         copyWriter.execute(copy::close);

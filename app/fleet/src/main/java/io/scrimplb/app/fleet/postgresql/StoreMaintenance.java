@@ -11,12 +11,11 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -31,6 +30,9 @@ public final class StoreMaintenance {
     /** The number of documents and revisions copied, including deleted documents. */
     public record Moved(int documents, int revisions) {}
 
+    /** How far back the database is searched for the current revision of the embedded store. */
+    private static final int MAX_COMPARED = 1_000;
+
     private StoreMaintenance() {}
 
     /**
@@ -38,7 +40,7 @@ public final class StoreMaintenance {
      * Revisions that the database already has are skipped.
      *
      * @param owner a connection whose role owns the tables
-     * @throws StoreException if a document has a conflict, is invalid, or was changed in both stores
+     * @throws StoreException if a document is invalid or was changed in both stores
      */
     public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
             throws SQLException, StoreException {
@@ -71,25 +73,24 @@ public final class StoreMaintenance {
     }
 
     /**
-     * Returns the revisions of a document that are missing from the database, oldest first. Throws if the document has
-     * unresolved conflicts.
+     * Returns the revisions of a document that are missing from the database, oldest first.
      */
     private static List<Revision> missing(EmbeddedFiles files, Document document, Connection connection)
             throws SQLException, StoreException {
         Revision current = document.current();
         DocumentKey key = current.key();
-        if (!document.conflicts().isEmpty()) {
-            throw new StoreException(
-                    StoreException.Kind.CHANGED,
-                    key + " has a conflict; resolve it at /api/v1/config/" + key + "/conflicts first");
-        }
-        List<Revision> there = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REMEMBERED);
+
+        List<Revision> there = ChangeLog.history(connection, key, MAX_COMPARED);
+        List<Revision> here = ancestry(files.revisions(key));
         if (there.isEmpty()) {
-            return files.revisions(key);
+            return here;
         }
         Revision latest = there.get(0);
-        if (files.knows(key, latest.id())) {
-            return files.revisions(key).stream()
+        // The database's revision may be so old that the embedded store has forgotten it.
+        boolean predatesAll = latest.number() < here.get(0).number()
+                && latest.time().isBefore(here.get(0).time());
+        if (predatesAll || here.stream().anyMatch(revision -> revision.id().equals(latest.id()))) {
+            return here.stream()
                     .filter(revision -> revision.number() > latest.number())
                     .toList();
         }
@@ -101,6 +102,17 @@ public final class StoreMaintenance {
                 StoreException.Kind.CHANGED,
                 key + " was changed both here and in the database, so moving it would overwrite one of the"
                         + " changes; make the two copies identical first");
+    }
+
+    /** Returns the revisions that led to the current one, oldest first. The database has no place for lost edits. */
+    private static List<Revision> ancestry(List<Revision> newestFirst) {
+        List<Revision> line = new ArrayList<>();
+        for (Revision revision : newestFirst) {
+            if (line.isEmpty() || line.get(0).parents().contains(revision.id())) {
+                line.add(0, revision);
+            }
+        }
+        return line;
     }
 
     private static void append(Connection owner, Revision revision) throws SQLException {
@@ -146,74 +158,52 @@ public final class StoreMaintenance {
         if (!all.refusals().isEmpty()) {
             throw new StoreException(StoreException.Kind.INVALID, all.refusals().get(0));
         }
-        long count = all.entries().stream().filter(entry -> !entry.deleted()).count();
-        if (count > EmbeddedFiles.MAX_DOCUMENTS) {
-            throw new StoreException(
-                    StoreException.Kind.LIMIT,
-                    "the database has " + count + " documents, but the embedded store can hold only "
-                            + EmbeddedFiles.MAX_DOCUMENTS + "; delete some first");
-        }
+
         // The embedded store may still hold documents that were deleted from the database. Process those too, so that
         // the deletions are copied.
         Set<DocumentKey> keys = new TreeSet<>(files.current().documents().keySet());
         all.entries().forEach(entry -> keys.add(entry.key()));
         int documents = 0;
-        int revisions = 0;
+        List<Revision> revisions = new ArrayList<>();
         for (DocumentKey key : keys) {
-            List<Revision> history = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REMEMBERED);
+            List<Revision> history = ChangeLog.history(connection, key, EmbeddedFiles.MAX_REVISIONS);
             if (!history.isEmpty()) {
-                merge(files, key, history);
                 documents++;
-                revisions += files.revisions(key).size();
+                revisions.addAll(forEmbedded(history));
             }
         }
-        return new Moved(documents, revisions);
+        files.merge(revisions);
+        return new Moved(documents, revisions.size());
     }
 
     /**
-     * Copies a document's revisions from the database into the embedded store.
-     *
-     * <p>The copies may get different IDs. An ID is a hash of the content, and the database may have reformatted the
-     * JSON.
+     * Converts a document's revisions for the embedded store, which orders them by time. A revision gets a new ID if its
+     * time was out of order, or if the database has reformatted its JSON.
      */
-    private static void merge(EmbeddedFiles files, DocumentKey key, List<Revision> newestFirst) throws IOException {
-        List<Revision> history = new ArrayList<>(newestFirst);
+    private static List<Revision> forEmbedded(List<Revision> newestFirst) {
+        List<Revision> history = new ArrayList<>(newestFirst.stream()
+                .flatMap(written -> ChangeLog.compact(written).stream())
+                .toList());
         Collections.reverse(history);
-        Map<String, String> newIds = new HashMap<>();
-        List<Revision> revisions = new ArrayList<>();
-        List<String> replaced = new ArrayList<>();
-        // The local files may end at revision 5, while the database has deleted everything before revision 10. Mark the
-        // local revisions as superseded, so that the gap is not mistaken for an edit conflict.
-        Revision oldest = history.get(0);
-        for (Revision before : files.revisions(key)) {
-            if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
-                replaced.add(before.id());
-            }
+        List<Revision> converted = new ArrayList<>();
+        Revision previous = null;
+        for (Revision revision : history) {
+            List<String> parents = previous == null ? revision.parents() : List.of(previous.id());
+            Instant time =
+                    previous != null && previous.time().isAfter(revision.time()) ? previous.time() : revision.time();
+            previous = new Revision(
+                            "",
+                            revision.key(),
+                            revision.number(),
+                            parents,
+                            revision.content(),
+                            revision.author(),
+                            time,
+                            revision.comment())
+                    .withId();
+            converted.add(previous);
         }
-        for (Revision written : history) {
-            List<String> parents = written.parents().stream()
-                    .map(id -> newIds.getOrDefault(id, id))
-                    .toList();
-            replaced.addAll(parents);
-            // Copy from the database only the revisions that the embedded store does not have yet.
-            ChangeLog.compact(written)
-                    .filter(old -> !files.knows(key, old.id()))
-                    .ifPresent(old -> {
-                        Revision revision = new Revision(
-                                        "",
-                                        key,
-                                        old.number(),
-                                        parents,
-                                        old.content(),
-                                        old.author(),
-                                        old.time(),
-                                        old.comment())
-                                .withId();
-                        newIds.put(old.id(), revision.id());
-                        revisions.add(revision);
-                    });
-        }
-        files.merge(key, revisions, replaced);
+        return converted;
     }
 
     /**

@@ -4,7 +4,7 @@
  *
  * <p>Every change is a row in the change log with a serial number. A load balancer keeps the latest row of each
  * document in memory ({@code Mirror}) and on disk ({@code LastGoodCopy}). It reads newer rows ({@code ChangeLog}) at
- * the times chosen by {@code PollSchedule}, or fetches them from other load balancers ({@code PeerExchange}).
+ * the times chosen by {@code PollSchedule}.
  */
 @NullMarked
 package io.scrimplb.app.fleet.postgresql;

@@ -48,7 +48,6 @@ class MetricsPageTest {
     void showEverything() throws Exception {
         ClusterMetrics.members(metrics, role -> 1);
         metrics.gauge(AppMetrics.TUNNELS, () -> 1);
-        metrics.gauge(AppMetrics.CONFIG_CONFLICTS, () -> 1);
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {
                 ClusterMetrics.memberChanged(metrics, role, event);

@@ -36,10 +36,27 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
                         text(current),
                         current.id()));
             }
+            if (before != null) {
+                reportLosses(before.documents().get(current.key()), document);
+            }
         }
         changed.removed().forEach(document -> known.remove(document.current().id()));
         changed.added().forEach(document -> known.add(document.current().id()));
         before = now;
+    }
+
+    private void reportLosses(@Nullable Document earlier, Document document) {
+        for (Revision lost : document.lost()) {
+            if ((earlier == null || !earlier.lost().contains(lost))
+                    && !lost.content().equals(document.content())) {
+                events.add(ClusterEvent.warning(
+                        "configuration-change-lost",
+                        target(lost.key()),
+                        "the change by " + lost.author() + " at " + lost.time()
+                                + " was overwritten by a later change at another load balancer; it is kept as revision "
+                                + lost.id()));
+            }
+        }
     }
 
     /** Returns whether a revision is still the latest revision of its document, so that it can be undone. */

@@ -1,6 +1,6 @@
 // What changed, as a story: an event and what follows from it are one line.
-import { documentPath, send, withQuery } from './api.js';
-import { ask, change, undo } from './changes.js';
+import { withQuery } from './api.js';
+import { undo } from './changes.js';
 import { list, localTimes, moment } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
@@ -109,39 +109,11 @@ export function RecentEvents({ application }) {
     <//>`;
 }
 
-const differences = changes => changes.slice(0, 3)
-  .map(one => `${one.path.slice(1).replaceAll('/', ' ').replaceAll('~1', '/')}: ${JSON.stringify(one.to ?? null)}`).join(', ');
-
-/** Changes of one document that two people made while the load balancers were apart. */
-function Conflicts({ document, revision }) {
-  const path = documentPath(document), { current, conflicts = [] } = useResource(`${path}/conflicts`, 30000, revision).data ?? {};
-  const keep = one => ask({
-    title: `Keep the change by ${current.author}?`, text: `The change by ${one.author} stays in the history of ${document}.`, action: 'Keep it',
-    act: async () => `Decided: ${(await send('DELETE', `${path}/conflicts/${one.revision}`)).message}`,
-  });
-  const take = one => change({
-    title: `Use the change by ${one.author}?`, action: 'Use it',
-    step: () => ({ document, method: 'POST', path: `${path}/revert`, query: { revision: one.revision }, comment: `Use the change by ${one.author}` }),
-  });
-  return conflicts.map(one => html`
-    <${Card} title="Two people changed ${document}">
-      <p>In use: the change by ${current.author} at ${moment(current.time)}.</p>
-      <p>Not in use: the change by ${one.author} at ${moment(one.time)}, with ${differences(one.changes) || 'nothing else'}.</p>
-      <div class="buttons">
-        <button type="button" onClick=${() => keep(one)}>Keep the one by ${current.author}…</button>
-        <button type="button" onClick=${() => take(one)}>Use the one by ${one.author}…</button>
-      </div>
-    <//>`);
-}
-
 export function EventsPage({ route: { query: { filter = '' } } }) {
-  const [events, resource] = useEvents(ALL), { site } = useContext(Shared);
-  // A conflict is a problem, so the list of documents is not needed while there is none.
-  const documents = useResource(useCanChange() && site['problem-count'] ? 'config' : null, 60000, site['problem-count']).data?.documents ?? [];
+  const [events, resource] = useEvents(ALL);
   const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
   return html`
     <${Page} title="Events" lead="What happened and who changed what, newest first." tools=${html`<${Filter} label="Filter" value=${filter} />`}>
-      ${site['problem-count'] > 0 && documents.filter(one => one.conflicts).map(one => html`<${Conflicts} key=${one.document} ...${one} />`)}
       <section class="card" id="events" aria-label="All events">
         ${events ? html`<${Lines} lines=${events.filter(fits).map(alone)} none="No matching events." />` : html`<${Pending} of=${resource} />`}
       </section>

@@ -53,7 +53,7 @@ function placeOf(problem) {
   if (application) return [applicationLink(application), `Show ${application}`, application];
   if (['certificate', 'certificates', 'certificates of'].includes(kind)) return ['#/certificates', 'Show certificates'];
   if (['backend', 'load balancer', 'member'].includes(kind)) return ['#/machines', 'Show machines'];
-  return ['shared configuration', 'configuration conflict'].includes(kind) ? ['#/events', 'Show changes'] : [];
+  return kind === 'shared configuration' ? ['#/events', 'Show changes'] : [];
 }
 
 /** The message of a problem, with its hint on a line of its own, and commands as code. */

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
@@ -19,6 +20,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -248,5 +250,21 @@ final class EventsTest {
                 author,
                 Instant.EPOCH,
                 comment);
+    }
+
+    @Test
+    void aChangeThatLostAgainstAConcurrentOneIsReportedOnce() {
+        ConfigurationChanges changes = new ConfigurationChanges(fleet.get("lb-a").events);
+        Revision winner = revision("r1", "alice", "");
+        Revision loser = Revision.of(winner.key(), List.of(), Optional.empty(), "bob", Instant.EPOCH, "");
+        changes.accept(Configuration.EMPTY.with(winner));
+
+        for (Revision current : List.of(winner, revision("r2", "alice", ""))) {
+            changes.accept(
+                    new Configuration(new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser))))));
+        }
+
+        assertThat(events("").findValuesAsText("kind"))
+                .containsExactly("configuration-change-lost", "configuration-changed");
     }
 }

@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.store.embedded;
 
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.PauseDetector;
 import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.ConfigStore;
@@ -16,214 +15,192 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
-import io.scrimplb.app.core.store.embedded.StoreFiles.DirectoryFiles;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the shared configuration in local files and replicates it through cluster messages, without an external
- * database. Thread-safe.
+ * Keeps the shared configuration in a {@link ReplicatedTable}, without an external database. An edit is checked by the
+ * load balancer that receives it, and the latest edit of a document wins. Thread-safe.
  */
 public final class EmbeddedStore implements ConfigStore {
+    /** How long an edit waits for this load balancer to fetch the documents, so that it is not based on stale ones. */
+    private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(6);
 
-    /**
-     * Keeps {@link #save} from blocking forever if the disk hangs. It exceeds the eight seconds that a save may spend
-     * waiting for the coordinating load balancer.
-     */
+    private static final Duration CATCH_UP_POLL = Duration.ofMillis(20);
+
+    /** How long an edit waits for the load balancers to confirm that it is on disk. */
+    private static final Duration STORE_WAIT = Duration.ofSeconds(3);
+
+    /** Keeps {@link #save} from blocking forever if the worker hangs. */
     private static final long SAVE_SECONDS = 15;
 
-    /** Minimum interval between listener notifications for changes from peers, which often arrive in bursts. */
-    private static final long PAUSE_MILLIS = 50;
+    /** Maximum number of problems that are listed when an edit is rejected. */
+    private static final int MAX_PROBLEMS = 20;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedStore.class);
 
-    private final StateDirectory directory;
-    private final SharedDocuments documents;
-    private final Worker worker = Worker.named("config");
-    private final PauseDetector pauses = new PauseDetector(worker::millis);
+    private final EmbeddedFiles files;
+    private final ReplicatedTable<DocumentHistory> table;
+    private final ConfigurationRules rules;
+    private final Roster roster;
+    private final Worker worker;
     private final List<Consumer<Configuration>> listeners = new ArrayList<>();
-    private Configuration published = Configuration.EMPTY;
 
-    /** When the listeners were last notified. This field and the next are confined to the store's thread. */
-    private long publishedAt = worker.millis() - PAUSE_MILLIS;
+    /** The edits that have not been applied yet, and that fail if the store closes. */
+    private final Set<CompletableFuture<SaveResult>> waiting = ConcurrentHashMap.newKeySet();
 
-    private boolean publishesSoon;
-
-    private volatile StoreStatus status = new StoreStatus(List.of());
-    private volatile boolean caughtUp;
-    private volatile boolean loaded;
+    private boolean loaded;
+    private volatile Configuration current = Configuration.EMPTY;
     private volatile boolean closed;
 
-    /**
-     * Creates the store.
-     *
-     * @param state this process's state directory
-     */
+    /** @param state this process's state directory */
     public EmbeddedStore(StateDirectory state, ConfigurationRules rules, Peers peers, Roster roster) {
-        this.directory = directory(state);
-        this.documents = new SharedDocuments(
-                new DocumentTable(new DirectoryFiles(directory), rules), peers, roster, worker, () -> update(false));
+        this(state, rules, peers, roster, Worker::named);
     }
 
-    /**
-     * Loads the configuration from disk and makes it available for reading. Any edits submitted at this stage wait
-     * until this load balancer has learned who else is in the cluster.
-     */
+    EmbeddedStore(
+            StateDirectory state,
+            ConfigurationRules rules,
+            Peers peers,
+            Roster roster,
+            Function<String, Worker> workers) {
+        this.rules = rules;
+        this.roster = roster;
+        worker = workers.apply("config");
+        files = new EmbeddedFiles(state, workers);
+        table = new ReplicatedTable<>(EmbeddedFiles.DEFINITION, files.storage(), peers, roster, worker);
+    }
+
     @Override
-    public void open(FeatureContext context) throws StartException {
+    public void open(FeatureContext context) {
         try {
-            documents.table().load();
+            files.load();
         } catch (IOException e) {
             LOG.error(
-                    "the shared configuration in {} cannot be read, so this load balancer runs without it: {}",
-                    directory.path(),
+                    "the shared configuration in the state directory cannot be read, so this load balancer runs without it: {}",
                     IoErrorText.text(e));
         }
         publish();
-        ConfigStore.super.open(context);
-        documents.open();
-    }
-
-    @Override
-    public void start() {
-        documents.start();
-    }
-
-    static StateDirectory directory(StateDirectory state) {
-        return state.below(StateDirectory.SHARED_CONFIGURATION).forThisProcessAlone();
-    }
-
-    /**
-     * Notifies the listeners of changes and updates the status. Runs on the worker.
-     *
-     * @param immediately true to notify the listeners even if they were last notified less than {@link #PAUSE_MILLIS}
-     *     ago
-     */
-    private void update(boolean immediately) {
-        long began = worker.millis();
-        try {
-            long since = worker.millis() - publishedAt;
-            boolean complete = documents.isCaughtUp();
-            if (since >= PAUSE_MILLIS || immediately || complete != caughtUp) {
-                publish();
-                caughtUp = complete;
-            } else if (!publishesSoon) {
-                publishesSoon = true;
-                worker.after(Duration.ofMillis(PAUSE_MILLIS - since), () -> {
-                    publishesSoon = false;
-                    update(false);
-                });
-            }
-            pauses.caughtUpTo(began);
-        } finally {
-            status = new StoreStatus(documents.table().writeProblem().stream().toList());
-        }
+        files.storage().onChange(changed -> publish());
+        context.addProblems(files::problems);
+        table.open(context, NOT_READY);
     }
 
     private void publish() {
-        documents.table().refresh();
-        Configuration current = documents.table().current();
         synchronized (listeners) {
-            if (!loaded || !current.equals(published)) {
-                loaded = true;
-                reportConflicts(published, current);
-                published = current;
-                publishedAt = worker.millis();
-                listeners.forEach(listener -> listener.accept(current));
-            }
+            loaded = true;
+            current = files.current();
+            listeners.forEach(listener -> listener.accept(current));
         }
-    }
-
-    private static void reportConflicts(Configuration before, Configuration now) {
-        now.documents().forEach((key, document) -> {
-            List<String> known = Optional.ofNullable(before.documents().get(key)).stream()
-                    .flatMap(old -> old.conflicts().stream().map(Revision::id))
-                    .toList();
-            document.conflicts().stream()
-                    .filter(conflict -> !known.contains(conflict.id()))
-                    .forEach(conflict -> LOG.warn(
-                            "conflict: the change to {} by {} at {} is overridden by a later change to"
-                                    + " the same key. The later change applies until you choose one of the two in"
-                                    + " the console or through the API",
-                            key,
-                            conflict.author(),
-                            conflict.time()));
-        });
     }
 
     @Override
     public Configuration current() {
-        return documents.table().current();
+        return current;
     }
 
     @Override
     public SaveResult save(Edit edit) throws StoreException {
-        CompletableFuture<SaveResult> result = new CompletableFuture<>();
-        worker.execute(() -> beginSave(edit, result));
-        if (closed) {
-            throw StoreException.closed();
-        }
         try {
-            return result.get(SAVE_SECONDS, TimeUnit.SECONDS);
+            return submit(edit).get(SAVE_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof StoreException refused) {
-                throw new StoreException(refused.kind(), String.valueOf(refused.getMessage()));
+                throw refused;
             }
             throw new IllegalStateException("a change could not be saved", e.getCause());
         } catch (TimeoutException e) {
-            throw StoreException.unknown(edit.key(), "the disk does not respond");
+            throw StoreException.unknown(edit.key(), "the load balancer is overloaded");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw StoreException.unknown(edit.key(), "the load balancer is stopping");
         }
     }
 
-    private void beginSave(Edit edit, CompletableFuture<SaveResult> result) {
-        try {
-            documents.save(edit, new ChangeCoordinator.Callback() {
-                @Override
-                public void saved(SaveResult saved) {
-                    answer(() -> result.complete(saved));
-                }
+    /** Like {@link #save}, but does not block. */
+    CompletableFuture<SaveResult> submit(Edit edit) {
+        CompletableFuture<SaveResult> result = new CompletableFuture<>();
+        waiting.add(result);
+        if (closed) {
+            refuseWaiting();
+        }
+        worker.execute(() -> apply(edit, worker.millis() + CATCH_UP_WAIT.toMillis(), result));
+        return result;
+    }
 
-                @Override
-                public void refused(StoreException why) {
-                    answer(() -> result.completeExceptionally(why));
-                }
-            });
-        } catch (RuntimeException | Error e) {
-            result.completeExceptionally(e);
-            throw e;
+    private void apply(Edit edit, long deadlineMillis, CompletableFuture<SaveResult> result) {
+        if (!(table.firstCatchUp().isDone() && table.isCaughtUp()) && worker.millis() < deadlineMillis) {
+            worker.after(CATCH_UP_POLL, () -> apply(edit, deadlineMillis, result));
+        } else if (waiting.remove(result)) {
+            try {
+                DocumentHistory edited = edited(edit);
+                var unused = table.put(List.of(edited), STORE_WAIT)
+                        .thenAccept(replication -> result.complete(new SaveResult(edited.current(), replication)));
+            } catch (StoreException | RuntimeException e) {
+                result.completeExceptionally(e);
+            }
         }
     }
 
-    /**
-     * Notifies the listeners and then runs {@code completion}, which wakes the caller of {@code save}. This order
-     * ensures that the listeners have seen a change by the time {@code save} returns.
-     */
-    private void answer(Runnable completion) {
-        try {
-            update(true);
-        } finally {
-            completion.run();
+    /** Validates an edit, and returns the history of its document with the new revision. */
+    private DocumentHistory edited(Edit edit) throws StoreException {
+        Optional<DocumentHistory> history = files.history(edit.key());
+        Optional<Revision> parent = history.map(DocumentHistory::current);
+        Optional<String> content = edit.checkedContent(parent);
+        if (parent.isEmpty() && content.isEmpty()) {
+            throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + edit.key());
+        }
+        // Unchanged content gets a revision too, to overrule edits that have not arrived yet. But a script that saves
+        // the
+        // same content again and again must not use up the history.
+        if (history.isPresent()
+                && history.get().repeats(content)
+                && roster.away().isEmpty()) {
+            return history.get();
+        }
+        Instant time = Instant.ofEpochMilli(roster.stampAfter(current.stampMillis(edit.key())));
+        Revision revision =
+                Revision.of(edit.key(), parent.stream().toList(), content, edit.author(), time, edit.comment());
+        DocumentHistory added = DocumentHistory.of(revision);
+        if (content.isPresent()) {
+            files.checkRoom(List.of(added));
+        }
+        List<String> problems = rules.newProblems(current, current.with(revision));
+        if (!problems.isEmpty()) {
+            throw new StoreException(
+                    StoreException.Kind.INVALID,
+                    problems.stream().limit(MAX_PROBLEMS).collect(Collectors.joining("\n")));
+        }
+        return history.map(added::merge).orElse(added);
+    }
+
+    private void refuseWaiting() {
+        for (CompletableFuture<SaveResult> result : waiting) {
+            if (waiting.remove(result)) {
+                result.completeExceptionally(StoreException.closed());
+            }
         }
     }
 
     @Override
     public List<Revision> history(DocumentKey key) {
-        return documents.table().history(key).map(DocumentHistory::revisions).orElse(List.of());
+        return files.revisions(key);
     }
 
     @Override
@@ -231,30 +208,22 @@ public final class EmbeddedStore implements ConfigStore {
         synchronized (listeners) {
             listeners.add(listener);
             if (loaded) {
-                listener.accept(published);
+                listener.accept(current);
             }
         }
     }
 
     @Override
     public StoreStatus status() {
-        return status;
-    }
-
-    @Override
-    public boolean isCaughtUp() {
-        // A process may miss changes while it is frozen, for example in a suspended VM. Right after the process
-        // resumes, caughtUp may still be true, so also check for a recent freeze.
-        return !pauses.isStale() && caughtUp;
+        return new StoreStatus(files.problems());
     }
 
     @Override
     public void close() {
         closed = true;
-        worker.execute(() -> {
-            documents.close();
-            directory.close();
-        });
+        refuseWaiting();
         worker.close(CLOSE_LIMIT);
+        files.close();
+        table.close();
     }
 }

@@ -21,10 +21,9 @@ paths:
                     type: array
                     items:
                       type: object
-                      required: [document, revision, conflicts]
+                      required: [document, revision]
                       properties:
                         document: {type: string, description: "Kind and name, such as applications/blog"}
-                        conflicts: {type: integer, description: Conflicting revisions that must be resolved manually}
                         revision: {$ref: "#/components/schemas/RevisionId"}
                         number: {type: integer}
                         author: {type: string}
@@ -36,7 +35,7 @@ paths:
                     required: [type]
                     properties:
                       type: {enum: [embedded, postgresql]}
-                      way: {enum: [push, pull, cluster, copy], description: How database changes currently reach this load balancer}
+                      way: {enum: [push, pull, copy], description: How database changes currently reach this load balancer}
                       serial: {type: integer, description: The latest database change that this load balancer has received}
                   load-balancers:
                     type: object
@@ -163,43 +162,6 @@ paths:
           description: The revision
           content:
             application/json: {schema: {$ref: "#/components/schemas/Revision"}}
-        default: {$ref: "#/components/responses/Error"}
-  /api/v1/config/{kind}/{name}/conflicts:
-    parameters:
-      - {$ref: "#/components/parameters/Kind"}
-      - {$ref: "#/components/parameters/Name"}
-    get:
-      summary: Changes from the other side of a network partition that were overridden
-      responses:
-        "200":
-          description: The current revision, and the conflicts with what each would change
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [current, conflicts]
-                properties:
-                  current: {$ref: "#/components/schemas/Revision"}
-                  conflicts:
-                    type: array
-                    items: {$ref: "#/components/schemas/Revision"}
-        default: {$ref: "#/components/responses/Error"}
-  /api/v1/config/{kind}/{name}/conflicts/{revision}:
-    parameters:
-      - {$ref: "#/components/parameters/Kind"}
-      - {$ref: "#/components/parameters/Name"}
-      - {$ref: "#/components/parameters/Revision"}
-    delete:
-      summary: Resolve a conflict in favour of the current revision. To choose the other revision, revert to it
-      parameters:
-        - {$ref: "#/components/parameters/IfMatch"}
-        - {$ref: "#/components/parameters/Comment"}
-        - {$ref: "#/components/parameters/DryRun"}
-      responses:
-        "200": {$ref: "#/components/responses/Change"}
-        "202": {$ref: "#/components/responses/Change"}
-        "412": {$ref: "#/components/responses/Changed"}
-        "422": {$ref: "#/components/responses/Invalid"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/load-balancers/{name}:
     parameters:
@@ -397,7 +359,7 @@ components:
         time: {$ref: "#/components/schemas/Time"}
         comment: {type: string}
         deleted: {type: boolean, description: Whether this change deleted the document}
-        state: {enum: [current, conflict, replaced, refused]}
+        state: {enum: [current, lost, replaced, refused]}
         content: {type: object}
         compared-with: {$ref: "#/components/schemas/RevisionId"}
         changes: {$ref: "#/components/schemas/Changes"}

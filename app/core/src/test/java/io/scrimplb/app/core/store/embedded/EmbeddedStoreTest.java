@@ -18,10 +18,12 @@ import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -60,7 +62,6 @@ final class EmbeddedStoreTest {
     private EmbeddedStore start(String name) {
         EmbeddedStore store = create(name);
         assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
-        store.start();
         return store;
     }
 
@@ -71,7 +72,7 @@ final class EmbeddedStoreTest {
     }
 
     private Path file() {
-        return directory.resolve("lb-a/shared-configuration/applications.blog.json");
+        return directory.resolve("lb-a/shared-configuration/documents.jsonl");
     }
 
     @Test
@@ -152,26 +153,22 @@ final class EmbeddedStoreTest {
         EmbeddedStore again = start("lb-a");
 
         assertThat(again.current().content(BLOG)).contains("{\"weight\":1}");
-        assertThat(directory.resolve("lb-a/shared-configuration/applications.blog.json.unreadable"))
+        assertThat(directory.resolve("lb-a/shared-configuration/documents.jsonl.damaged"))
                 .content()
                 .contains("\\\"weight\\\":7");
     }
 
     @Test
-    void aDirectoryThatCannotBeWrittenRefusesTheChangeAndKeepsTheOldOne() throws Exception {
+    void aDirectoryThatCannotBeWrittenIsNotAcknowledged() throws Exception {
         EmbeddedStore store = start("lb-a");
         join("lb-a");
         store.save(Edits.put(BLOG, "{\"weight\":1}", "anna", ""));
         // A directory in the place of the new file fails for root, too.
-        Files.createDirectories(
-                file().resolveSibling("applications.blog.json.new").resolve("full"));
+        Files.createDirectories(file().resolveSibling("documents.jsonl.new").resolve("full"));
 
-        assertThatThrownBy(() -> store.save(Edits.put(BLOG, "{\"weight\":2}", "anna", "")))
-                .isInstanceOf(StoreException.class)
-                .hasMessageStartingWith("the change was not saved, because ")
-                .extracting(refused -> ((StoreException) refused).kind())
-                .isEqualTo(StoreException.Kind.DISK);
-        assertThat(store.current().content(BLOG)).contains("{\"weight\":1}");
+        assertThat(store.save(Edits.put(BLOG, "{}", "anna", "")).replication().isUnsaved())
+                .isTrue();
+        assertThat(store.status().problems()).hasSize(1);
     }
 
     @Test
@@ -194,5 +191,26 @@ final class EmbeddedStoreTest {
         assertThat(refused.await(3, TimeUnit.SECONDS)).isTrue();
         assertThatThrownBy(() -> store.save(Edits.put(BLOG, "{}", "anna", "")))
                 .hasMessage("the load balancer is stopping; try another load balancer");
+    }
+
+    @Test
+    void theDocumentsOfAnEarlierBuildAreKept() throws Exception {
+        Path old = Files.createDirectories(file().getParent()).resolve("applications.blog.json");
+        Revision saved = Revision.of(BLOG, List.of(), Optional.of("{}"), "anna", Instant.EPOCH, "");
+        Files.writeString(old, """
+                {"replaced":[]}
+                {"id":"%s","document":"applications/blog","number":1,"parents":[],"content":"{}","author":"anna",\
+                "time":"1970-01-01T00:00:00Z","comment":"","kind":"EDIT","keys":[""]}
+                """.formatted(saved.id()));
+
+        try (EmbeddedStore store = start("lb-a")) {
+            join("lb-a");
+            assertThat(store.history(BLOG)).containsExactly(saved);
+            assertThat(old).exists();
+            store.save(Edits.put(DocumentKey.parse("applications/shop"), "{}", "anna", ""));
+        }
+
+        assertThat(old).doesNotExist();
+        assertThat(start("lb-a").history(BLOG)).containsExactly(saved);
     }
 }
