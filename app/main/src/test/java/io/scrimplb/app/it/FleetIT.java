@@ -8,19 +8,15 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -84,11 +80,10 @@ class FleetIT {
 
         Waiting.until("the port that is in use is reported", () -> portAlerts.contains("listener " + port));
 
-        CompletableFuture<String> told = stream(asked, text -> text.contains("application-lost"));
         backend.term();
         // It would be served for another minute.
         blog.close();
-        assertThat(told.get()).contains("id: 20", "\"object\":\"application blog\"");
+
         Waiting.until(
                 "the other one shows the events, too",
                 () -> read(serving, "events", "events")
@@ -129,32 +124,5 @@ class FleetIT {
 
     private static JsonNode read(Site.Balancer from, String part, String field) throws IOException {
         return JSON.readTree(from.admin().get("/api/v1/" + part).body()).path(field);
-    }
-
-    /** Reads server-sent events until they contain something. */
-    private CompletableFuture<String> stream(Site.Balancer from, Predicate<String> wanted) throws IOException {
-        InputStream in = rig.closing(from.admin().events());
-        StringBuilder text = new StringBuilder();
-        // The first comment says that the stream has begun.
-        readUntil(in, text, said -> said.contains("\n:\n\n"));
-        return CompletableFuture.supplyAsync(() -> {
-            try {
-                return readUntil(in, text, wanted);
-            } catch (IOException e) {
-                throw new IllegalStateException("the stream ended after: " + text, e);
-            }
-        });
-    }
-
-    private static String readUntil(InputStream in, StringBuilder text, Predicate<String> wanted) throws IOException {
-        byte[] part = new byte[8_192];
-        while (!wanted.test(text.toString())) {
-            int count = in.read(part);
-            if (count < 0) {
-                throw new IOException("closed");
-            }
-            text.append(new String(part, 0, count, StandardCharsets.UTF_8));
-        }
-        return text.toString();
     }
 }

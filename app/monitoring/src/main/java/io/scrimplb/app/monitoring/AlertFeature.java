@@ -1,15 +1,14 @@
 package io.scrimplb.app.monitoring;
 
-import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.monitoring.alert.AlertSources;
 import io.scrimplb.app.monitoring.alert.Alerts;
 import io.scrimplb.app.monitoring.config.AlertConfig;
-import io.scrimplb.app.routing.status.Status;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
@@ -32,23 +31,17 @@ public final class AlertFeature implements Feature {
 
     /** See {@link Alerts} for a description of the parameters. */
     public AlertFeature(
-            Supplier<Optional<Status>> status,
-            Supplier<AlertConfig> config,
-            Supplier<SharedConfig> shared,
-            Peers peers,
-            SavedStates files,
-            Function<String, Worker> workers,
-            Clock clock) {
-        this.config = config;
+            AlertSources sources, Peers peers, SavedStates files, Function<String, Worker> workers, Clock clock) {
+        this.config = sources.config();
 
         this.startAlerts = () -> {
             if (file == null) {
                 file = files.file(
-                        "alerts.jsonl",
+                        "incidents.jsonl",
                         "a restart would forget the open alerts, and you would not be notified when they are"
                                 + " resolved");
             }
-            Alerts created = new Alerts(status, config, shared, peers, file, workers.apply("alerts"), clock);
+            Alerts created = new Alerts(sources, peers, file, workers.apply("alerts"), clock);
             created.start();
             alerts = Optional.of(created);
         };

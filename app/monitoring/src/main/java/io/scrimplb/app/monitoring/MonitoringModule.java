@@ -14,6 +14,7 @@ import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.monitoring.accesslog.QueuedAccessLog;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
+import io.scrimplb.app.monitoring.alert.AlertSources;
 import io.scrimplb.app.monitoring.api.DoctorResource;
 import io.scrimplb.app.monitoring.api.FleetResources;
 import io.scrimplb.app.monitoring.api.HistoryResources;
@@ -35,7 +36,6 @@ import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.monitoring.metrics.MachineCollector;
 import io.scrimplb.app.monitoring.report.ConfigurationChanges;
-import io.scrimplb.app.monitoring.report.EventFeed;
 import io.scrimplb.app.monitoring.report.EventLog;
 import io.scrimplb.app.monitoring.report.FailureEvents;
 import io.scrimplb.app.monitoring.report.FleetMonitor;
@@ -164,14 +164,23 @@ public final class MonitoringModule implements FeatureModule {
                 new SavedHistory(balancer.files(), history, events, balancer.isReplacing()),
                 () -> config.shared().closed(clock.instant()),
                 Worker.named("monitor"));
-        var fleet = new FleetView(report, events, history, peers);
+        Supplier<AlertConfig> alertConfig =
+                () -> current.get().section(AlertConfig.class).orElseThrow();
+        var fleet = new FleetView(
+                report,
+                events,
+                history,
+                peers,
+                () -> routing.isSettled() && !alertConfig.get().webhooks().isEmpty());
         var overview = new Overview(fleet, spec, config::shared, () -> https(config.tls()));
         var machines = new MachineResource(balancer.access(), fleet, balancer.conditions(), config::shared);
-        var eventFeed = new EventFeed(fleet);
+
         var alerts = new AlertFeature(
-                () -> routing.isSettled() ? Optional.of(report.recentStatus()) : Optional.empty(),
-                () -> current.get().section(AlertConfig.class).orElseThrow(),
-                config::shared,
+                new AlertSources(
+                        () -> routing.isSettled() ? Optional.of(report.recentStatus()) : Optional.empty(),
+                        fleet::problemsOfPeers,
+                        alertConfig,
+                        config::shared),
                 peers,
                 balancer.files(),
                 Worker::named,
@@ -181,14 +190,14 @@ public final class MonitoringModule implements FeatureModule {
                 status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(balancer);
-            to.addResources(new FleetResources(fleet, eventFeed, overview, changes::isCurrent).all());
+            to.addResources(new FleetResources(fleet, overview, changes::isCurrent).all());
             to.addResources(ConsoleFiles.resources());
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(seeds, to))));
         });
-        balancer.add(monitor, eventFeed, fleet, alerts, machines, pages);
+        balancer.add(monitor, fleet, alerts, machines, pages);
     }
 
     private static String https(TlsConfig tls) {

@@ -7,7 +7,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -16,7 +15,6 @@ import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.DefaultLastHttpContent;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
@@ -28,16 +26,13 @@ import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.concurrent.Future;
 import io.scrimplb.app.core.admin.AdminHandler.Admission;
-import io.scrimplb.app.core.admin.Reply.ResponseStream;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Date;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,11 +50,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
      */
     static final Duration IDLE = Duration.ofSeconds(75);
     /**
-     * Maximum lifetime of a streaming response. Ending the stream forces the client to reconnect and have its token
-     * checked again. Browsers reconnect automatically.
-     */
-    static final Duration STREAM = Duration.ofHours(1);
-    /**
      * How long the connection stays open after a request has been rejected early. The client may still be uploading,
      * and needs this time to read the error response.
      */
@@ -69,9 +59,6 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
 
     /** Maximum size of a request body. */
     static final int MAX_BODY_BYTES = 256 * 1024;
-
-    /** Maximum backlog of a streaming response. A client that falls further behind is disconnected. */
-    static final int MAX_UNSENT_BYTES = 64 * 1024;
 
     /**
      * Default security headers. A reply can override them, for example because a page with scripts needs a different
@@ -223,49 +210,21 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void send(HttpRequest asked, Reply reply) {
-        Consumer<ResponseStream> stream = reply.stream();
-        boolean keepAlive = !ending && stream == null && HttpUtil.isKeepAlive(asked);
+
+        boolean keepAlive = !ending && HttpUtil.isKeepAlive(asked);
         HttpResponse response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status()));
         HttpHeaders head = response.headers();
         head.set(HttpHeaderNames.DATE, DateFormatter.format(new Date()));
         head.set(HttpHeaderNames.CONTENT_TYPE, reply.contentType());
-        if (stream == null) {
-            head.set(HttpHeaderNames.CONTENT_LENGTH, reply.body().length);
-        } else if (asked.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
-            head.set(HttpHeaderNames.TRANSFER_ENCODING, HttpHeaderValues.CHUNKED);
-        }
+        head.set(HttpHeaderNames.CONTENT_LENGTH, reply.body().length);
         head.set(HttpHeaderNames.CACHE_CONTROL, "no-store");
         SECURITY_HEADERS.forEach(head::set);
         reply.headers().forEach(head::set);
         HttpUtil.setKeepAlive(head, asked.protocolVersion(), keepAlive);
         channel.write(response);
-        if (stream != null && !asked.method().equals(HttpMethod.HEAD)) {
-            begin(stream);
-            return;
-        }
-        sendBody(asked.method().equals(HttpMethod.HEAD) ? new byte[0] : reply.body(), 0, keepAlive);
-    }
 
-    private void begin(Consumer<ResponseStream> stream) {
-        channel.flush();
-        moveTo(limits.streaming());
-        setDeadline(STREAM);
-        // Keep reading to detect a disconnect, but serve no further requests.
-        ending = true;
-        channel.config().setWriteBufferWaterMark(new WriteBufferWaterMark(MAX_UNSENT_BYTES / 2, MAX_UNSENT_BYTES));
-        channel.config().setAutoRead(true);
-        stream.accept(text -> {
-            if (!channel.isActive()) {
-                return false;
-            }
-            if (!channel.isWritable()) {
-                channel.eventLoop().execute(this::disconnect);
-                return false;
-            }
-            channel.writeAndFlush(new DefaultHttpContent(Unpooled.copiedBuffer(text, StandardCharsets.UTF_8)));
-            return true;
-        });
+        sendBody(asked.method().equals(HttpMethod.HEAD) ? new byte[0] : reply.body(), 0, keepAlive);
     }
 
     private void sendBody(byte[] body, int from, boolean keepAlive) {

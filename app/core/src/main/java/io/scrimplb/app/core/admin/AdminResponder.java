@@ -11,9 +11,7 @@ import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
@@ -44,8 +42,6 @@ public final class AdminResponder implements Responder, AutoCloseable {
 
     // Accessed only on the worker thread.
     private final AdminHandler handler;
-    private final ConnectionSlots<Exchange> streams =
-            new ConnectionSlots<>(ConnectionLimits.MAX_STREAMING, ConnectionLimits.MAX_STREAMING_PER_SOURCE);
 
     public AdminResponder(AdminSources sources, ApiTokens tokens) {
         var authentication = new Authentication(
@@ -111,21 +107,16 @@ public final class AdminResponder implements Responder, AutoCloseable {
             });
         }
 
-        /**
-         * Runs a step on the call's event loop.
-         *
-         * @return false if the call or the proxy is closed
-         */
-        private boolean onLoop(Consumer<Call> step) {
+        /** Runs a step on the call's event loop, unless the call is closed. */
+        private void onLoop(Consumer<Call> step) {
             Call call = open;
             if (call == null) {
-                return false;
+                return;
             }
             try {
                 call.execute(() -> step.accept(call));
-                return true;
             } catch (RejectedExecutionException closed) {
-                return false;
+                // The proxy has stopped, and has closed the connection.
             }
         }
 
@@ -193,19 +184,15 @@ public final class AdminResponder implements Responder, AutoCloseable {
             // This header takes away the site's control of the popup.
             headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
-            Consumer<Reply.ResponseStream> stream = reply.stream();
+
             call.sendHead(
                     reply.status(),
                     headers.entrySet().stream()
                             .map(one -> new HttpHeader(one.getKey(), one.getValue()))
                             .toList(),
-                    stream == null ? reply.body().length : -1);
-            if (stream == null) {
-                call.holdMemory(headBytes + reply.body().length);
-                write(call, reply.body(), 0);
-            } else {
-                begin(call, stream);
-            }
+                    reply.body().length);
+            call.holdMemory(headBytes + reply.body().length);
+            write(call, reply.body(), 0);
         }
 
         private void write(Call call, byte[] bytes, int from) {
@@ -214,28 +201,6 @@ public final class AdminResponder implements Responder, AutoCloseable {
             if (from + length < bytes.length) {
                 call.whenWritable(() -> write(call, bytes, from + length));
             }
-        }
-
-        /**
-         * Starts a streaming response. The stream is ended when it reaches its time limit, when the client cannot keep
-         * up, or when too many streams are open and it must make room for a newer one.
-         */
-        private void begin(Call call, Consumer<Reply.ResponseStream> stream) {
-            Object source = ConnectionLimits.source(new InetSocketAddress(client, 0));
-
-            Worker.Scheduled end = worker.after(AdminConnection.STREAM, () -> onLoop(Call::end));
-            worker.execute(() -> streams.enter(source, this).ifPresent(oldest -> oldest.onLoop(Call::end)));
-            call.onClose(() -> {
-                end.cancel();
-                worker.execute(() -> streams.leave(source, this));
-            });
-            worker.execute(() -> stream.accept(text -> onLoop(same -> {
-                if (call.isWritable()) {
-                    call.write(StandardCharsets.UTF_8.encode(text));
-                } else {
-                    call.end();
-                }
-            })));
         }
     }
 }

@@ -7,8 +7,8 @@ import java.net.SocketAddress;
 import java.util.Arrays;
 
 /**
- * Limits the connections to the admin server. Connections are counted in five groups: uploads, downloads of metrics or
- * status, streaming responses, other local connections and other remote connections. Each group has its own limit, so a
+ * Limits the connections to the admin server. Connections are counted in four groups: uploads, downloads of metrics or
+ * status, other local connections and other remote connections. Each group has its own limit, so a
  * flood in one group cannot crowd out the others. Not thread-safe.
  */
 final class ConnectionLimits {
@@ -39,15 +39,6 @@ final class ConnectionLimits {
      */
     static final int MAX_RECEIVING = 16;
 
-    /**
-     * Maximum number of streaming responses, such as event streams. Each may buffer {@value
-     * AdminConnection#MAX_UNSENT_BYTES} bytes that the client has not read.
-     */
-    static final int MAX_STREAMING = 32;
-
-    /** Maximum number of streaming responses per client. Keeps one client from crowding out the others. */
-    static final int MAX_STREAMING_PER_SOURCE = 16;
-
     /** IPv6 clients are grouped by /64 prefix, because providers give each customer at least a /64 network. */
     private static final int IPV6_NETWORK_BYTES = 8;
 
@@ -57,9 +48,6 @@ final class ConnectionLimits {
     private final ConnectionSlots<AdminConnection> remote = new ConnectionSlots<>(MAX_REMOTE, MAX_REMOTE_PER_SOURCE);
     private final ConnectionSlots<AdminConnection> receiving = new ConnectionSlots<>(MAX_RECEIVING, MAX_RECEIVING);
     private final ConnectionSlots<AdminConnection> sending = new ConnectionSlots<>(MAX_SENDING, MAX_SENDING);
-
-    private final ConnectionSlots<AdminConnection> streaming =
-            new ConnectionSlots<>(MAX_STREAMING, MAX_STREAMING_PER_SOURCE);
 
     /**
      * Returns the key under which a client's connections are counted: an IPv4 address, an IPv6 network, or this
@@ -98,10 +86,5 @@ final class ConnectionLimits {
     /** Returns the slots for connections that are uploading a request body. */
     ConnectionSlots<AdminConnection> receiving() {
         return receiving;
-    }
-
-    /** Returns the slots for connections with a streaming response. */
-    ConnectionSlots<AdminConnection> streaming() {
-        return streaming;
     }
 }

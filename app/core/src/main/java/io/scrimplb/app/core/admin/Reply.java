@@ -5,10 +5,8 @@ import io.scrimplb.seed.io.JsonTrees;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
-/** A complete response, or the start of a streaming response. Immutable. */
+/** A complete response. Immutable. */
 public final class Reply implements HandlerResult {
     private static final JsonTrees JSON = new JsonTrees();
 
@@ -19,23 +17,12 @@ public final class Reply implements HandlerResult {
     private final String contentType;
     private final byte[] body;
     private final Map<String, String> headers;
-    private final @Nullable Consumer<ResponseStream> stream;
 
     private Reply(int status, String contentType, byte[] body, Map<String, String> headers) {
-        this(status, contentType, body, headers, null);
-    }
-
-    private Reply(
-            int status,
-            String contentType,
-            byte[] body,
-            Map<String, String> headers,
-            @Nullable Consumer<ResponseStream> stream) {
         this.status = status;
         this.contentType = contentType;
         this.body = body;
         this.headers = Map.copyOf(headers);
-        this.stream = stream;
     }
 
     /**
@@ -84,20 +71,11 @@ public final class Reply implements HandlerResult {
         return new Reply(status, "text/plain; charset=utf-8", (text + "\n").getBytes(StandardCharsets.UTF_8), Map.of());
     }
 
-    /**
-     * Creates a stream of server-sent events.
-     *
-     * @param begun called on the event loop once events can be sent to the client; must not block
-     */
-    public static Reply events(Consumer<ResponseStream> begun) {
-        return new Reply(200, "text/event-stream", new byte[0], Map.of(), begun);
-    }
-
     /** Returns a copy of this reply with the given header added. */
     public Reply with(String name, String value) {
         Map<String, String> more = new HashMap<>(headers);
         more.put(name, value);
-        return new Reply(status, contentType, body, more, stream);
+        return new Reply(status, contentType, body, more);
     }
 
     public int status() {
@@ -115,22 +93,5 @@ public final class Reply implements HandlerResult {
     /** Returns the headers to send in addition to the default response headers. */
     public Map<String, String> headers() {
         return headers;
-    }
-
-    /** Returns the callback that writes a streaming response, or null if this reply is complete. */
-    @Nullable
-    Consumer<ResponseStream> stream() {
-        return stream;
-    }
-
-    /** A response that stays open until the client disconnects, such as a stream of server-sent events. Thread-safe. */
-    @FunctionalInterface
-    public interface ResponseStream {
-        /**
-         * Sends text to the client without blocking.
-         *
-         * @return false if the client has disconnected, or was disconnected for reading too slowly
-         */
-        boolean send(String text);
     }
 }

@@ -6,7 +6,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.app.core.admin.AdminServer.AdminPipeline;
-import io.scrimplb.app.core.admin.Reply.ResponseStream;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -21,9 +20,6 @@ import org.junit.jupiter.api.Test;
 
 /** Deadlines and limits of connections, with a clock set by the test. */
 class AdminConnectionTest {
-    private static final String EVENTS = "GET /events HTTP/1.1\r\n\r\n";
-
-    private final List<ResponseStream> streams = new ArrayList<>();
     private final AdminPipeline pipeline = new AdminPipeline(new AdminHandler(
             new Authentication(
                     null,
@@ -34,8 +30,7 @@ class AdminConnectionTest {
             null,
             new ResourceTable(List.of(
                     new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
-                    new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())),
-                    new ResourceTable.Page("GET", "/events", Access.READ, request -> Reply.events(streams::add)))),
+                    new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())))),
             Optional::empty,
             false));
     private final EmbeddedChannel connection = new Connection("192.0.2.1");
@@ -118,31 +113,6 @@ class AdminConnectionTest {
     }
 
     @Test
-    void aStreamGoesOnAsLongAsTheClientIsThere() {
-        connection.freezeTime();
-        send(EVENTS);
-        assertThat(received())
-                .contains("text/event-stream", "transfer-encoding: chunked")
-                .doesNotContain("content-length");
-
-        pass(AdminConnection.IDLE.multipliedBy(10));
-        assertThat(streams.get(0).send("data: x\n\n")).isTrue();
-        assertThat(received()).isEqualTo("9\r\ndata: x\n\n\r\n");
-        connection.close();
-        assertThat(streams.get(0).send("data: y\n\n")).isFalse();
-    }
-
-    @Test
-    void aStreamEndsAfterAnHourBecauseTheTokenMayHaveExpired() {
-        connection.freezeTime();
-        send(EVENTS);
-        pass(AdminConnection.STREAM.minusMillis(1));
-        assertThat(connection.isOpen()).isTrue();
-        pass(Duration.ofMillis(1));
-        assertThat(connection.isOpen()).isFalse();
-    }
-
-    @Test
     void slowBodiesAreLimitedAndANewOneIsAlwaysServed() {
         String begin = "PUT /thing HTTP/1.1\r\nContent-Length: 5\r\n\r\nhell";
         send(begin);
@@ -157,31 +127,6 @@ class AdminConnectionTest {
         assertThat(others.get(0).isOpen()).as("the oldest of the busiest").isFalse();
         send("o");
         assertThat(received()).endsWith("hello\n");
-        others.forEach(EmbeddedChannel::finishAndReleaseAll);
-    }
-
-    @Test
-    void aClientThatDoesNotReadItsStreamIsDisconnected() {
-        send(EVENTS);
-        connection.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
-
-        assertThat(streams.get(0).send("data: x\n\n")).isFalse();
-        connection.runPendingTasks();
-        assertThat(connection.isOpen()).isFalse();
-    }
-
-    @Test
-    void oneClientCannotTakeAllStreams() {
-        send(EVENTS);
-        List<EmbeddedChannel> others = new ArrayList<>();
-        for (int i = 0; i < ConnectionLimits.MAX_STREAMING; i++) {
-            EmbeddedChannel other = new Connection("198.51.100.1");
-            other.writeInbound(Unpooled.copiedBuffer(EVENTS, StandardCharsets.US_ASCII));
-            others.add(other);
-        }
-
-        assertThat(connection.isOpen()).isTrue();
-        assertThat(others.stream().filter(EmbeddedChannel::isOpen)).hasSize(ConnectionLimits.MAX_STREAMING_PER_SOURCE);
         others.forEach(EmbeddedChannel::finishAndReleaseAll);
     }
 

@@ -12,11 +12,7 @@ import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.testing.LocalHttp;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -137,18 +133,10 @@ final class ConsoleLoginTest {
         assertThat(ask("GET /metrics", "", owner).body()).contains("scrimp_routes");
         assertThat(ask("GET /api/v1/openapi.json", "").json().path("paths").has("/login"))
                 .isTrue();
-        try (Socket stream = lb.connect(HOST)) {
-            stream.getOutputStream()
-                    .write(("GET /api/v1/events?since=2020-01-01T00:00:00Z HTTP/1.1\r\nHost: " + HOST
-                                    + "\r\nAccept: text/event-stream\r\n" + owner + "\r\n\r\n")
-                            .getBytes(StandardCharsets.US_ASCII));
-            assertThat(ask("PUT /api/v1/config/members/web", "{'state': 'draining'}", owner)
-                            .status())
-                    .isEqualTo(200);
-            var lines = new BufferedReader(new InputStreamReader(stream.getInputStream(), StandardCharsets.UTF_8));
-            assertThat(lines.lines().anyMatch(line -> line.contains("configuration-changed")))
-                    .isTrue();
-        }
+        assertThat(ask("PUT /api/v1/config/members/web", "{'state': 'draining'}", owner)
+                        .status())
+                .isEqualTo(200);
+        assertThat(ask("GET /api/v1/events", "", owner).body()).contains("configuration-changed");
     }
 
     @Test

@@ -74,12 +74,7 @@ public record LogQuery(
         String[] words = text.split(" ", 7);
         return new LogQuery(
                 words[6],
-                switch (words[0]) {
-                    // Older versions send whether they want only failed requests.
-                    case "true" -> Scope.FAILED;
-                    case "false" -> Scope.ALL;
-                    default -> Scope.valueOf(words[0]);
-                },
+                Scope.valueOf(words[0]),
                 Integer.parseInt(words[1]),
                 Integer.parseInt(words[2]),
                 Integer.parseInt(words[3]),

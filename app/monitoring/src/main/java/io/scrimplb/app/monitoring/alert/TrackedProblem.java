@@ -2,30 +2,77 @@ package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Member;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * A problem that may trigger an alert. Across the cluster, problems with the same kind and subject form one incident.
  *
  * @param subject the affected object, such as an application's name
- * @param problem the details, including who reported the problem (see {@link Reporters}). The message text is empty if
- *     this load balancer knows of the problem only from other load balancers
+ * @param problem the details. Its reporter is a phrase such as "the backend web1", or empty if we see it ourselves
  */
 record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
+    /** Anyone who can reach the cluster port can cause problems of this kind, so they never trigger alerts. */
+    private static final String CLUSTER = "cluster";
+
+    /** Maximum number of problem messages in one alert. */
+    private static final int MAX_MESSAGES = 3;
 
     /** Returns the id of the incident. */
     String key() {
         return kind.label() + ' ' + subject;
     }
 
-    /** Returns a copy with the given message and hint. */
-    TrackedProblem withTexts(String message, String hint) {
-        var code = new ProblemCode.Received(problem.code().id(), problem.severity(), problem.object(), "");
-        return new TrackedProblem(
-                kind, subject, code.of(problem.summary(), message, hint).withReporter(problem.reporter()));
+    /** Groups the problems of one load balancer, so that related problems cause only one alert. */
+    static List<TrackedProblem> group(Member balancer, List<Problem> problems) {
+        Map<String, List<Problem>> groups = problems.stream()
+                .filter(problem -> !problem.subject().kind().equals(CLUSTER))
+                .collect(Collectors.groupingBy(
+                        problem -> of(balancer, problem).key(), LinkedHashMap::new, Collectors.toList()));
+        return groups.values().stream()
+                .map(group -> of(balancer, combine(group)))
+                .toList();
     }
 
-    /** Returns a copy that names {@code member} as the problem's reporter. An existing reporter is kept. */
-    TrackedProblem from(String member) {
-        return problem.reporter().isEmpty() ? new TrackedProblem(kind, subject, problem.withReporter(member)) : this;
+    private static TrackedProblem of(Member balancer, Problem problem) {
+        IncidentKind kind = IncidentKind.of(problem);
+        Subject subject = problem.subject();
+        // For a local problem, such as a failing access log, say which load balancer is affected. Use its name and
+        // address, because the member ID changes on restart.
+        String place = subject.name().isEmpty()
+                ? subject + " on " + balancer.name() + " " + AddressText.of(balancer.address())
+                : subject.toString();
+        String condition = (problem.state() + ' ' + problem.key()).strip();
+        String detail =
+                condition.isEmpty() ? Integer.toHexString(problem.summary().hashCode()) : condition;
+        return new TrackedProblem(kind, kind == IncidentKind.PROBLEM ? place + " " + detail : subject.name(), problem);
+    }
+
+    private static Problem combine(List<Problem> group) {
+        Problem first = group.get(0);
+        return new ProblemCode.Received(
+                        first.code().id(), first.severity(), first.subject().kind(), first.state())
+                .about(
+                        first.subject().name(),
+                        first.summary(),
+                        join(group, Problem::message),
+                        join(group, Problem::hint))
+                .withKey(first.key())
+                .withReporter(first.reporter());
+    }
+
+    private static String join(List<Problem> group, Function<Problem, String> text) {
+        return group.stream()
+                .limit(MAX_MESSAGES)
+                .map(text)
+                .filter(sentence -> !sentence.isEmpty())
+                .distinct()
+                .collect(Collectors.joining(" "));
     }
 }

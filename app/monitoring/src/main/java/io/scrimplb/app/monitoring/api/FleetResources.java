@@ -5,16 +5,13 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
-import io.scrimplb.app.monitoring.report.EventFeed;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.Overview;
-import java.io.IOException;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
@@ -31,7 +28,6 @@ public final class FleetResources {
     private static final int USUAL_REQUESTS = 100;
 
     private final FleetView fleet;
-    private final EventFeed feed;
     private final Overview overview;
     private final Predicate<String> isCurrent;
 
@@ -39,9 +35,9 @@ public final class FleetResources {
      * @param isCurrent tests whether a revision is the latest one of its configuration document. Undo is offered only
      *     for the latest revision
      */
-    public FleetResources(FleetView fleet, EventFeed feed, Overview overview, Predicate<String> isCurrent) {
+    public FleetResources(FleetView fleet, Overview overview, Predicate<String> isCurrent) {
         this.fleet = fleet;
-        this.feed = feed;
+
         this.overview = overview;
         this.isCurrent = isCurrent;
     }
@@ -65,7 +61,7 @@ public final class FleetResources {
         resources.add(Readings.resource("overview", this::overview));
         resources.add(Readings.resource("applications/{name}", this::application));
         resources.add(Readings.resource("log", this::log));
-        resources.add(new Resource("GET", "/api/v1/events", Access.READ, this::events));
+        resources.add(Readings.resource("events", this::events));
         return resources;
     }
 
@@ -132,28 +128,21 @@ public final class FleetResources {
         return fleet.read(FleetPart.LOG, query.encode());
     }
 
-    /**
-     * Returns the events as a JSON list. A client that accepts {@code text/event-stream} gets a live stream instead.
-     */
-    private Reply events(AdminRequest request) throws IOException {
-        String known = request.headers().getOrDefault("last-event-id", "");
-        String since = known.isEmpty() ? request.parameter("since").orElse("") : known;
-        boolean stream = request.headers().getOrDefault("accept", "").contains("text/event-stream");
-        Instant after;
+    private static Instant since(AdminRequest request) throws RequestRefusedException {
         try {
-            Instant asked = !since.isEmpty() ? Instant.parse(since) : stream ? Instant.now() : Instant.EPOCH;
-            after = asked.isBefore(Instant.EPOCH) ? Instant.EPOCH : asked;
+            return request.parameter("since")
+                    .filter(text -> !text.isEmpty())
+                    .map(Instant::parse)
+                    .filter(Instant.EPOCH::isBefore)
+                    .orElse(Instant.EPOCH);
         } catch (DateTimeParseException e) {
-            return Reply.text(400, "'since' must be a time such as 2026-05-01T12:00:00Z");
+            throw new RequestRefusedException(400, "'since' must be a time such as 2026-05-01T12:00:00Z");
         }
-        return stream
-                ? Reply.events(client -> feed.subscribe(client::send, after))
-                : Readings.reply(request, same -> eventList(same, after));
     }
 
-    private JsonNode eventList(AdminRequest request, Instant since) throws RequestRefusedException {
+    private JsonNode events(AdminRequest request) throws RequestRefusedException {
         var query = new EventQuery(
-                since,
+                since(request),
                 Readings.number(request, "limit", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
                 Readings.text(request, "object"));
         ObjectNode answer = fleet.read(FleetPart.EVENTS, query.text()).deepCopy();

@@ -22,7 +22,7 @@ final class EventMerge {
      * Maximum time difference between two reports of the same event. Load balancers notice an event at different times,
      * and their clocks may differ.
      */
-    static final Duration SAME = Duration.ofSeconds(15);
+    private static final Duration SAME = Duration.ofSeconds(15);
 
     private record Seen(String loadBalancer, Instant time, ObjectNode event) {}
 
@@ -75,7 +75,7 @@ final class EventMerge {
     /**
      * Returns an event's time, or empty if it cannot be parsed, as may happen with a peer that runs another version.
      */
-    static Optional<Instant> time(JsonNode event) {
+    private static Optional<Instant> time(JsonNode event) {
         try {
             return Optional.of(Instant.parse(event.path("time").asText()));
         } catch (DateTimeParseException e) {
@@ -90,7 +90,7 @@ final class EventMerge {
     }
 
     /** Returns a key that is equal for duplicate events. */
-    static String text(JsonNode event) {
+    private static String text(JsonNode event) {
         String kind = event.path("kind").asText();
         String what = kind
                 + '\n'

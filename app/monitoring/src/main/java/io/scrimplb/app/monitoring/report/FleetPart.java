@@ -2,7 +2,10 @@ package io.scrimplb.app.monitoring.report;
 
 import java.util.Locale;
 
-/** The parts of a load balancer's state that can be queried. */
+/**
+ * The parts of a load balancer's state that can be queried. The parts that are not long lists all come from one
+ * {@link BalancerStatus}.
+ */
 public enum FleetPart {
     APPLICATIONS,
     LOAD_BALANCERS,

@@ -18,9 +18,8 @@ import java.util.zip.GZIPOutputStream;
  * Asks another load balancer for one part of its state. The response is a gzip-compressed JSON array.
  *
  * @param argument a part-specific argument, such as an application name; may be empty
- * @param sentMillis when the request was sent, in milliseconds since the epoch on the sender's clock
  */
-record FleetRequest(FleetPart part, String argument, long sentMillis) {
+record FleetRequest(FleetPart part, String argument) {
     /**
      * Maximum size of a compressed response. It must fit in the send queue for one member, which is limited to 2 MiB.
      */

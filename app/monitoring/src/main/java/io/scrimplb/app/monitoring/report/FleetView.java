@@ -22,7 +22,6 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.seed.io.JsonBinding;
 import java.lang.ref.WeakReference;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -33,9 +32,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -46,6 +45,9 @@ import java.util.stream.Stream;
 public final class FleetView implements Feature {
     /** How long to wait for responses from other load balancers. The goal is to load a console page within a second. */
     static final Duration LIMIT = Duration.ofMillis(800);
+
+    /** Replaces {@link #LIMIT} when no person is waiting. */
+    private static final Duration BACKGROUND_LIMIT = Duration.ofSeconds(3);
 
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     /** Maximum number of cached queries. */
@@ -66,68 +68,56 @@ public final class FleetView implements Feature {
     private final TrafficHistory history;
     private final Peers peers;
     private final Duration limit;
-    private final Clock clock;
+    private final BooleanSupplier sendsAlerts;
     private final Worker worker = Worker.named("fleet");
-    private final Map<String, ClockSkewTracker> skewById = new ConcurrentHashMap<>();
     private final UsageReports usage;
-    private final HostReport host = new HostReport();
     private final EventLog events;
     private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
 
-    public FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers) {
-        this(local, events, history, peers, LIMIT, Clock.systemUTC());
+    /** @param sendsAlerts see {@link ProblemReport#sendsAlerts} */
+    public FleetView(
+            LocalReport local, EventLog events, TrafficHistory history, Peers peers, BooleanSupplier sendsAlerts) {
+        this(local, events, history, peers, LIMIT, sendsAlerts);
     }
 
     /**
      * @param limit how long to wait for the peers to respond
-     * @param clock the clock that the event log and the history also use
      */
-    FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers, Duration limit, Clock clock) {
+    FleetView(
+            LocalReport local,
+            EventLog events,
+            TrafficHistory history,
+            Peers peers,
+            Duration limit,
+            BooleanSupplier sendsAlerts) {
         this.local = local;
         this.events = events;
         this.usage = new UsageReports(local, history, events);
         this.history = history;
         this.peers = peers;
         this.limit = limit;
-        this.clock = clock;
+        this.sendsAlerts = sendsAlerts;
     }
 
     private ArrayNode readLocal(FleetPart part, String argument) {
         return switch (part) {
             case APPLICATIONS -> Entries.write(local.applications(argument));
-            case LOAD_BALANCERS -> Entries.write(Stream.of(local.loadBalancer()));
-            case MEMBERS -> Entries.write(local.members());
+            case LOAD_BALANCERS, MEMBERS, LISTENERS, SEEDS, PROBLEMS, MACHINES ->
+                Entries.write(Stream.of(local.balancerStatus(sendsAlerts.getAsBoolean())));
             case ROUTES -> Entries.write(local.routes(argument));
-            case LISTENERS -> Entries.write(local.listeners().map(ListenerStatus::toEntry));
             case CERTIFICATES -> Entries.write(local.certificates());
-            case SEEDS -> Entries.write(local.seeds());
-            case PROBLEMS -> Entries.write(local.problems());
             case EVENTS -> events.since(argument);
             case REQUESTS -> Entries.write(local.requests(argument));
             case LOG -> Entries.write(local.log(LogQuery.parse(argument)));
             case HISTORY -> history.read(HistoryQuery.parse(argument));
             case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
             case USAGE -> usage.days(argument);
-            case MACHINES -> Entries.write(Stream.of(host.read(local.recentStatus())));
         };
     }
 
     @Override
     public void open(FeatureContext context) {
-        // Call answer() directly instead of queuing it. It estimates clock skew by comparing the request's timestamp
-        // with our clock, so any time spent in a queue would be mistaken for skew.
-        peers.answerLater(FleetRequest.QUESTION, Runnable::run, this::answer);
-    }
-
-    private CompletableFuture<ArrayNode> answer(Member from, FleetRequest request) {
-        skewById.keySet().retainAll(peers.otherIds());
-        ClockSkew skew = skewById.computeIfAbsent(from.id(), id -> new ClockSkewTracker())
-                .compareAndLog(from.name(), clock.millis(), request.sentMillis());
-        return worker.submit(() -> {
-            ArrayNode entries = readLocal(request.part(), skew.translateRequest(request.part(), request.argument()));
-            skew.translateResponse(request.part(), request.argument(), entries);
-            return entries;
-        });
+        peers.answer(FleetRequest.QUESTION, worker, (from, request) -> readLocal(request.part(), request.argument()));
     }
 
     /**
@@ -135,14 +125,12 @@ public final class FleetView implements Feature {
      * local response is the empty string.
      */
     private Map<String, ArrayNode> askAll(FleetPart part, String argument) {
-        List<String> alive = peers.view().stream()
-                .flatMap(view -> view.otherIds().stream().filter(view::isAlive))
-                .toList();
+
         // Run the timeout on a separate thread, because the main worker may be busy computing a response for another
         // load balancer.
         try (Worker timers = Worker.named("fleet-ask")) {
-            var remote = peers.ask(
-                    FleetRequest.QUESTION, alive, new FleetRequest(part, argument, clock.millis()), limit, timers);
+            var remote =
+                    peers.ask(FleetRequest.QUESTION, alivePeers(), new FleetRequest(part, argument), limit, timers);
             Map<String, ArrayNode> answers = new HashMap<>();
             try {
                 answers.put("", readLocal(part, argument));
@@ -151,6 +139,27 @@ public final class FleetView implements Feature {
                 remote.cancel(false);
             }
             return answers;
+        }
+    }
+
+    private List<String> alivePeers() {
+        return peers.view().stream()
+                .flatMap(view -> view.otherIds().stream().filter(view::isAlive))
+                .toList();
+    }
+
+    /** Returns the problems of the other load balancers that answer, keyed by member ID. Blocks for up to 3 seconds. */
+    public Map<String, ProblemReport> problemsOfPeers() {
+        try (Worker timers = Worker.named("fleet-ask")) {
+            var answers = peers.ask(
+                    FleetRequest.QUESTION,
+                    alivePeers(),
+                    new FleetRequest(FleetPart.PROBLEMS, ""),
+                    BACKGROUND_LIMIT,
+                    timers);
+            Map<String, ProblemReport> reports = new HashMap<>();
+            statuses(answers.join()).forEach((id, status) -> reports.put(id, status.problems()));
+            return reports;
         }
     }
 
@@ -212,9 +221,7 @@ public final class FleetView implements Feature {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         List<Member> members = peers.view().map(PeerView::others).orElse(List.of());
         Map<String, ArrayNode> answers = askAll(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
-        if (part == FleetPart.LOG) {
-            applyScope(LogQuery.parse(argument), answers);
-        }
+
         List<Member> silent = members.stream()
                 .filter(member -> !answers.containsKey(member.id()))
                 .toList();
@@ -248,55 +255,45 @@ public final class FleetView implements Feature {
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
-            case PROBLEMS -> list.addAll(Entries.write(ProblemMerge.merge(byName, clusterProblems(members, silent))));
-            default -> union(byName, list);
+            case PROBLEMS ->
+                list.addAll(Entries.write(ProblemMerge.merge(statuses(byName), clusterProblems(byName, silent))));
+            case MEMBERS -> union(select(byName, status -> status.members().stream()), list);
+            case LISTENERS -> union(select(byName, status -> status.listeners().stream()), list);
+            case SEEDS -> union(select(byName, status -> status.seeds().stream()), list);
+            case MACHINES -> union(select(byName, status -> Stream.of(status.host())), list);
+            case ROUTES, CERTIFICATES -> union(byName, list);
         }
         return merged;
     }
 
-    /** Returns the problems that no load balancer can detect about itself. */
-    private List<Problem> clusterProblems(List<Member> others, List<Member> silent) {
-        if (others.isEmpty()) {
-            return List.of();
-        }
-        PeerView view = peers.view().orElseThrow();
-        Map<String, String> names = view.displayNames();
-        if (!silent.isEmpty()) {
-            // Skip the comparison of listeners, which would wait for the same load balancers again.
-            return silent.stream()
-                    .map(member -> MonitoringProblem.BALANCER_STATUS_MISSING
-                            .about(member.name())
-                            .withArgument(Problem.NAME, names.getOrDefault(member.id(), member.name())))
-                    .toList();
-        }
-        Map<String, List<ListenerStatus.Entry>> listeners = new TreeMap<>();
-        askAll(FleetPart.LISTENERS, "")
-                .forEach((id, entries) -> listeners.put(
-                        names.getOrDefault(id.isEmpty() ? view.self().id() : id, id),
-                        Entries.read(entries, ListenerStatus.Entry.class)));
-        return ProblemMerge.missingHttps(listeners);
+    private static Map<String, BalancerStatus> statuses(Map<String, ArrayNode> answers) {
+        Map<String, BalancerStatus> statuses = new LinkedHashMap<>();
+        answers.forEach((balancer, answer) ->
+                Entries.read(answer, BalancerStatus.class).forEach(status -> statuses.put(balancer, status)));
+        return statuses;
     }
 
-    /**
-     * Filters the logs of older load balancers, which ignore the scope of a query. If unwanted requests may have
-     * displaced wanted ones, the response is removed, so that the result reports that load balancer as missing.
-     */
-    private static void applyScope(LogQuery query, Map<String, ArrayNode> answers) {
-        if (query.scope() == LogQuery.Scope.ALL) {
-            return;
+    private static Map<String, ArrayNode> select(
+            Map<String, ArrayNode> answers, Function<BalancerStatus, Stream<? extends Record>> part) {
+        Map<String, ArrayNode> selected = new LinkedHashMap<>();
+        statuses(answers).forEach((name, status) -> selected.put(name, Entries.write(part.apply(status))));
+        return selected;
+    }
+
+    /** Returns the problems that no load balancer can detect about itself. */
+    private List<Problem> clusterProblems(Map<String, ArrayNode> byName, List<Member> silent) {
+        Map<String, String> names = peers.view().map(PeerView::displayNames).orElse(Map.of());
+        Map<String, List<ListenerStatus.Entry>> listeners = new TreeMap<>();
+        statuses(byName)
+                .forEach((name, status) ->
+                        listeners.put(names.getOrDefault(status.host().id(), name), status.listeners()));
+        List<Problem> problems = new ArrayList<>(ProblemMerge.missingHttps(listeners));
+        for (Member member : silent) {
+            problems.add(MonitoringProblem.BALANCER_STATUS_MISSING
+                    .about(member.name())
+                    .withArgument(Problem.NAME, names.getOrDefault(member.id(), member.name())));
         }
-        Map.copyOf(answers).forEach((id, entries) -> {
-            if (id.isEmpty()) {
-                return;
-            }
-            ArrayNode wanted = Entries.write(
-                    Entries.read(entries, RequestEntry.class).stream().filter(request -> request.isIn(query.scope())));
-            if (wanted.size() < entries.size() && entries.size() >= query.limit()) {
-                answers.remove(id);
-            } else {
-                answers.put(id, wanted);
-            }
-        });
+        return problems;
     }
 
     /** Returns the load balancer names, keyed by member ID. The local load balancer has the empty key. */
@@ -352,8 +349,7 @@ public final class FleetView implements Feature {
     /** Adds an entry for each load balancer in the cluster, including any that did not respond. */
     private void loadBalancers(Map<String, ArrayNode> byName, ArrayNode list) {
         Map<String, ProcessEntry> processes = new HashMap<>();
-        byName.forEach((name, entries) ->
-                Entries.read(entries, ProcessEntry.class).forEach(process -> processes.put(name, process)));
+        statuses(byName).forEach((name, status) -> processes.put(name, status.process()));
         double all = processes.values().stream()
                 .mapToDouble(process -> process.figures().requestsPerSecond())
                 .sum();

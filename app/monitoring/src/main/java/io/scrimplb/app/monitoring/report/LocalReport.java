@@ -104,6 +104,7 @@ public final class LocalReport {
     private final Supplier<Map<String, Reason>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
     private final RequestSampler sampler;
+    private final HostReport host = new HostReport();
 
     /**
      * @param reasons supplies the reasons why endpoints are failing; see {@link EndpointProblems#reasons}
@@ -213,8 +214,18 @@ public final class LocalReport {
         return domains;
     }
 
-    ProcessEntry loadBalancer() {
-        Status now = status.get();
+    BalancerStatus balancerStatus(boolean sendsAlerts) {
+        Status now = recentStatus();
+        return new BalancerStatus(
+                process(now),
+                host.read(now),
+                now.members().stream().map(MemberEntry::of).toList(),
+                now.listeners().stream().map(ListenerStatus::toEntry).toList(),
+                seeds.get(),
+                ProblemReport.of(now, sendsAlerts));
+    }
+
+    private ProcessEntry process(Status now) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
         double cpu = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuLoad();
         long memory = ProcessMetrics.residentBytes();
@@ -228,10 +239,6 @@ public final class LocalReport {
                 memory > 0 ? memory : null);
     }
 
-    Stream<MemberEntry> members() {
-        return status.get().members().stream().map(MemberEntry::of);
-    }
-
     /** @param only name of an application; empty for all */
     Stream<RouteEntry> routes(String only) {
         return status.get().applications().stream()
@@ -241,21 +248,9 @@ public final class LocalReport {
                                 ListenPort.of(route).toString(), route.host(), route.path(), application.name())));
     }
 
-    Stream<ListenerStatus> listeners() {
-        return recentStatus().listeners().stream();
-    }
-
     Stream<CertificateEntry> certificates() {
         return recentStatus().certificates().stream()
                 .map(certificate -> CertificateEntry.of(certificate, certificate.fault()));
-    }
-
-    Stream<SeedStatus> seeds() {
-        return seeds.get().stream();
-    }
-
-    Stream<ProblemMerge.Identified> problems() {
-        return recentStatus().problems().stream().map(ProblemMerge.Identified::of);
     }
 
     /** @param only name of an application; empty for all */

@@ -1,12 +1,9 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -14,22 +11,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Merges the problems that several load balancers report. Stateless. */
 final class ProblemMerge {
-    /**
-     * The format in which load balancers exchange problems.
-     *
-     * @param identity a hash of {@link Problem#identity}
-     */
-    record Identified(String identity, @JsonUnwrapped ProblemEntry problem) {
-        static Identified of(Problem problem) {
-            UUID hash = UUID.nameUUIDFromBytes(problem.identity().getBytes(StandardCharsets.UTF_8));
-            return new Identified(Long.toHexString(hash.getMostSignificantBits()), ProblemEntry.of(problem));
-        }
-    }
 
     private ProblemMerge() {}
 
@@ -37,25 +22,25 @@ final class ProblemMerge {
      * Merges the problem lists of all load balancers, sorted by severity and then oldest first. Duplicates are
      * combined. To keep the result deterministic, the text comes from the load balancer whose name sorts first.
      *
-     * @param responses each load balancer's list of {@link Identified} entries, keyed by its name
+     * @param responses each load balancer's status, keyed by its name
      * @param further problems that the caller has just detected
      */
-    static Stream<ProblemEntry> merge(Map<String, ArrayNode> responses, List<Problem> further) {
+    static Stream<ProblemEntry> merge(Map<String, BalancerStatus> responses, List<Problem> further) {
         Map<String, ProblemEntry> merged = new TreeMap<>();
-        new TreeMap<>(responses).forEach((loadBalancer, entries) -> {
-            for (Identified reported : Entries.read(entries, Identified.class)) {
-                ProblemEntry shown = merged.getOrDefault(reported.identity, reported.problem);
+        new TreeMap<>(responses).forEach((loadBalancer, status) -> {
+            for (ProblemReport.Entry reported : status.problems().entries()) {
+                ProblemEntry shown = merged.getOrDefault(reported.identity(), reported.problem());
                 List<String> reporters = new ArrayList<>(shown.loadBalancers());
                 reporters.add(loadBalancer);
-                Instant since = reported.problem.since();
+                Instant since = reported.problem().since();
                 merged.put(
-                        reported.identity,
+                        reported.identity(),
                         shown.withReporters(reporters, since.isBefore(shown.since()) ? since : shown.since()));
             }
         });
         for (Problem problem : further) {
-            Identified found = Identified.of(problem.withSince(Instant.now()));
-            merged.putIfAbsent(found.identity, found.problem);
+            ProblemReport.Entry found = ProblemReport.Entry.of(problem.withSince(Instant.now()));
+            merged.putIfAbsent(found.identity(), found.problem());
         }
         return merged.values().stream()
                 .sorted(Comparator.comparing(ProblemEntry::severity).thenComparing(ProblemEntry::since));

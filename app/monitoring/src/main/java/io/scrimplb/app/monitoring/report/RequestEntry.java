@@ -2,11 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
-import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.telemetry.RequestSeverity;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,26 +30,4 @@ public record RequestEntry(
         @Nullable Long serial,
         @Nullable Long omitted,
         @Nullable String client,
-        @JsonInclude(Include.NON_DEFAULT) String loadBalancer) {
-    boolean isIn(LogQuery.Scope scope) {
-        return switch (scope) {
-            case ALL -> true;
-            case FAILED -> severity() == RequestSeverity.FAILED;
-            case UNROUTED -> severity() == RequestSeverity.UNROUTED;
-        };
-    }
-
-    private RequestSeverity severity() {
-        ErrorCause cause = Arrays.stream(ErrorCause.values())
-                .filter(known -> known.label().equals(error))
-                .findFirst()
-                .orElse(null);
-        if (cause == null && error != null) {
-            // Do not hide an error that only a newer version knows.
-            return RequestSeverity.FAILED;
-        }
-        return application == null && status != 0
-                ? RequestSeverity.withoutApplication(status, cause)
-                : RequestSeverity.of(status, cause, slow);
-    }
-}
+        @JsonInclude(Include.NON_DEFAULT) String loadBalancer) {}

@@ -25,6 +25,7 @@ import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig.Format;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.monitoring.report.ProblemReport;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.problems.ProblemMonitor;
 import io.scrimplb.app.routing.problems.ReportedProblems;
@@ -56,8 +57,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -78,6 +79,9 @@ class AlertsTest {
     private final TestClock clock = new TestClock();
     private final List<Problem> problems = new ArrayList<>();
     private final List<String> untroubled = new ArrayList<>();
+
+    private final List<String> withoutWebhook = new ArrayList<>();
+
     private final List<MemberStatus> members = new ArrayList<>();
     private final List<Runnable> stops = new ArrayList<>();
 
@@ -125,12 +129,22 @@ class AlertsTest {
         Peers peers = new Peers();
         SavedStates files = new SavedStates(new StateDirectory(state.resolve(name)), this::worker);
         AlertFeature alerts = new AlertFeature(
-                () -> Optional.of(status(name)), () -> config, () -> overrides, peers, files, this::worker, clock);
+                new AlertSources(
+                        () -> Optional.of(status(name)),
+                        () -> reportsOf(peers.otherIds()),
+                        () -> config,
+                        () -> overrides),
+                peers,
+                files,
+                this::worker,
+                clock);
         FeatureContext context = new FeatureContext();
         balancers.add(context);
         alerts.open(context);
         network.join(name, peers);
-        alerts.start();
+        if (!withoutWebhook.contains(name)) {
+            alerts.start();
+        }
         stops.add(() -> {
             alerts.close();
             files.close();
@@ -141,6 +155,11 @@ class AlertsTest {
         ManualWorker worker = new ManualWorker();
         workers.add(worker);
         return worker;
+    }
+
+    private Map<String, ProblemReport> reportsOf(List<String> ids) {
+        return ids.stream()
+                .collect(Collectors.toMap(id -> id, id -> ProblemReport.of(status(id), !withoutWebhook.contains(id))));
     }
 
     /** Only the webhook takes real time. */
@@ -194,28 +213,12 @@ class AlertsTest {
         return requests.remove();
     }
 
-    @Test
-    void loadBalancersExchangeNothingAfterTheLastIncident() {
-        start(2, webhook(Format.JSON, null));
-        next();
-        recover();
-        next();
-        AtomicReference<Instant> lastMessage = new AtomicReference<>(clock.instant());
-        network.tap(message -> lastMessage.set(clock.instant()));
-
-        // An incident is remembered for five minutes, so the clock runs faster than the workers.
-        advanceUntil(() -> {
-            clock.advance(Duration.ofSeconds(2));
-            return clock.instant().isAfter(lastMessage.get().plusSeconds(120));
-        });
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aRestartNeitherRepeatsAnAlertNorLosesItsEnd(boolean foundAgain) throws Exception {
         start(1, webhook(Format.JSON, null));
         JsonNode began = JSON.readTree(next().body());
-        advanceUntil(() -> Files.exists(state.resolve("lb-0/cluster/alerts.jsonl")));
+        advanceUntil(() -> Files.exists(state.resolve("lb-0/cluster/incidents.jsonl")));
         stops.remove(0).run();
         network.leave("lb-0");
 
@@ -271,22 +274,45 @@ class AlertsTest {
     void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
         recover();
         problems.add(CoreProblem.CONFIGURATION_INVALID.of("has a typo"));
-        untroubled.add("lb-1");
+        untroubled.add("lb-0");
         start(2, webhook(Format.NTFY, null));
-        assertThat(next().title()).isEqualTo("The configuration file on lb-0 is not in force");
-        advanceUntil(() -> Files.exists(state.resolve("lb-1/cluster/alerts.jsonl")));
-        stops.remove(0).run();
-        network.leave("lb-0");
-        advance(Duration.ofSeconds(5));
-        clock.advance(Incident.AWAY_LIMIT);
+        assertThat(next().title()).isEqualTo("The configuration file on lb-1 is not in force");
+
+        stops.remove(1).run();
+        network.leave("lb-1");
 
         assertThat(next().body())
-                .startsWith("No longer watched: The configuration file on lb-0")
-                .contains("the load balancer lb-0");
+                .startsWith("No longer watched: The configuration file on lb-1")
+                .contains("the load balancer lb-1");
     }
 
     @Test
-    void theProblemOfABackendIsSolvedOnlyWhenItIsBackWithoutIt() {
+    void theOldestLoadBalancerWithAWebhookSendsAndTheNextOneTakesOver() throws IOException {
+        withoutWebhook.add("lb-0");
+        start(3, webhook(Format.JSON, null));
+        assertThat(JSON.readTree(next().body()).path("load-balancer").asText()).isEqualTo("lb-1");
+
+        stops.remove(1).run();
+        network.leave("lb-1");
+
+        assertThat(JSON.readTree(next().body()).path("load-balancer").asText()).isEqualTo("lb-2");
+    }
+
+    @Test
+    void eachSideOfAPartitionEndsTheIncidentsThatItHasReported() {
+        start(2, webhook(Format.NTFY, null));
+        network.partition("lb-1");
+        assertThat(List.of(next().title(), next().title())).containsOnly("blog is down");
+
+        network.partition();
+        recover();
+
+        assertThat(List.of(next().title(), next().title())).containsOnly("Solved: blog is down");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theProblemOfABackendIsSolvedOnlyWhenItIsBackWithoutIt(boolean back) {
         recover();
         members.add(backend("web1-a"));
         problems.add(
@@ -295,12 +321,11 @@ class AlertsTest {
         assertThat(next().title()).isEqualTo("web1 needs attention");
         members.clear();
         problems.clear();
-        advance(Duration.ofSeconds(20));
-        members.add(backend("web1-b"));
-        Instant back = clock.instant();
+        if (back) {
+            members.add(backend("web1-b"));
+        }
 
-        assertThat(next().title()).isEqualTo("Solved: web1 needs attention");
-        assertThat(clock.instant()).isAfter(back.plus(Incident.RETURN_GRACE).minusSeconds(1));
+        assertThat(next().title()).isEqualTo((back ? "Solved" : "No longer watched") + ": web1 needs attention");
     }
 
     @ParameterizedTest
@@ -374,16 +399,6 @@ class AlertsTest {
         config = new AlertConfig(Duration.ofSeconds(2), List.of(webhook(Format.NTFY, null)));
         balancers.get(0).reloaded();
         assertThat(next().title()).isEqualTo("blog is down");
-    }
-
-    @Test
-    void messagesKeepTheirTextAndUnknownKindsAreSkipped() throws IOException {
-        String line = """
-    {"kind":"APPLICATION_LOST","subject":"blog","object":"application blog","severity":"ERROR","summary":"blog is down","state":"TOLD","seen":true,\
-    "since":"2026-05-01T12:00:00Z","over":"1970-01-01T00:00:00Z"}
-    """;
-        var read = SharedIncident.CODEC.decoder().decode(line.replace("APPLICATION_LOST", "NEWER") + line);
-        assertThat(SharedIncident.CODEC.encoder().apply(read)).isEqualTo(line);
     }
 
     @Test

@@ -5,203 +5,108 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Load balancers that look every five seconds, one after the other, and hear what the others said. */
 class IncidentTableTest {
-    private static final Duration AFTER = Duration.ofSeconds(60);
-    private static final int LOOK_SECONDS = 5;
-    private static final TrackedProblem LOST = new TrackedProblem(
-            IncidentKind.APPLICATION_LOST,
-            "blog",
-            TestProblems.inCondition(Subject.application("blog"), Problem.DOWN, "blog is down", "start it"));
+    private static final Member SELF =
+            new Member("a", "lb1", Role.LOAD_BALANCER, new InetSocketAddress("127.0.0.1", 9999));
+    private static final Duration AFTER = Duration.ofMinutes(1);
 
-    private final class Balancer {
-        final String id;
-        final IncidentTable table = new IncidentTable();
-        boolean sees;
-        boolean webhookIsAway;
-
-        Balancer(String id) {
-            this.id = id;
-        }
-
-        void look() {
-            Map<String, Map<String, SharedIncident>> others = new HashMap<>(notes);
-            others.remove(id);
-            for (AlertMessage message : table.update(
-                    id, sees ? List.of(LOST) : List.of(), others, new Reporters(Map.of(), Set.of()), AFTER, now)) {
-                told.add(id + (message.ended().isPresent() ? " ended" : " began"));
-                if (!webhookIsAway) {
-                    table.delivered(message);
-                }
-            }
-            notes.put(id, SharedIncident.read(SharedIncident.write(table.shared())));
-        }
-    }
-
-    private final Map<String, Balancer> balancers = new LinkedHashMap<>();
-    private final Map<String, Map<String, SharedIncident>> notes = new HashMap<>();
-    private final List<String> told = new ArrayList<>();
+    private static final String OTHERS = "application (others) has too many problems to send a separate alert for each";
+    private final IncidentTable table = new IncidentTable();
+    private final List<String> sent = new ArrayList<>();
     private Instant now = Instant.parse("2026-05-01T12:00:00Z");
 
-    @BeforeEach
-    void threeLoadBalancers() {
-        for (String id : List.of("a", "b", "c")) {
-            balancers.put(id, new Balancer(id));
+    private void last(int seconds, List<Problem> problems) {
+        for (int i = 0; i < seconds; i += 5) {
+            now = now.plusSeconds(5);
+            table.update(TrackedProblem.group(SELF, problems), true, reporter -> true, AFTER, now)
+                    .forEach(message -> sent.add(message.title()));
         }
     }
 
-    private void all(boolean see) {
-        balancers.values().forEach(balancer -> balancer.sees = see);
+    private List<Problem> applications(String prefix, int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> TestProblems.of(Subject.application(prefix + i), "is refused", now)
+                        .withMachine("lb1"))
+                .toList();
     }
 
-    private void pass(int seconds) {
-        for (int i = 0; i < seconds; i += LOOK_SECONDS) {
-            now = now.plusSeconds(LOOK_SECONDS);
-            List.copyOf(balancers.values()).forEach(Balancer::look);
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100})
+    void aKindOfProblemNeitherFloodsTheWebhooksNorHidesOtherKinds(int count) {
+        for (int round = 0; round < IncidentTable.QUOTA + 2; round++) {
+            last(70, applications(round + "-", count));
+            last(40, List.of());
         }
-    }
+        assertThat(sent).hasSize(2 * IncidentTable.QUOTA + 1).contains(OTHERS);
 
-    private void die(String id) {
-        balancers.remove(id);
-        notes.remove(id);
-    }
+        sent.clear();
+        last(70, List.of(TestProblems.of("dns", "fails").withMachine("lb1")));
+        last((int) IncidentTable.QUOTA_PERIOD.toSeconds(), List.of());
+        last(70, applications("blog", 1));
 
-    @Test
-    void aRestartIsNoIncident() {
-        all(true);
-        pass(50);
-        all(false);
-        pass(600);
-        assertThat(told).isEmpty();
+        assertThat(sent)
+                .containsExactly(
+                        "lb1 has a problem", "Solved: lb1 has a problem", "Solved: " + OTHERS, "blog0 needs attention");
     }
 
     @Test
-    void oneLoadBalancerTellsTheBeginAndTheEndOnce() {
-        all(true);
-        pass(3600);
-        assertThat(told).containsExactly("a began");
-        all(false);
-        pass(3600);
-        assertThat(told).containsExactly("a began", "a ended");
+    void aProblemThatComesAndGoesStaysOpen() {
+        for (int round = 0; round < 25; round++) {
+            last(70, applications("blog", 1));
+            last(40, List.of());
+        }
+
+        assertThat(sent)
+                .containsExactly("blog0 needs attention", "Solved: blog0 needs attention", "blog0 needs attention");
+        last(600, List.of());
+        assertThat(sent).hasSize(4);
+    }
+
+    @Test
+    void aFileWithAnotherMistakeIsNotSolved() {
+        for (String mistake : List.of("line 1", "line 2")) {
+            last(
+                    70,
+                    List.of(TestProblems.inCondition(new Subject("file", ""), "", "A file is broken", mistake)
+                            .withOwnAlert()));
+        }
+        last(40, List.of());
+
+        assertThat(sent)
+                .containsExactly(
+                        "A file is broken",
+                        "Changed: A file is broken",
+                        "A file is broken",
+                        "Solved: A file is broken");
+    }
+
+    @Test
+    void shortProblemsAndRefusedStrangersAreSilentAndUseNoQuota() {
+        last(50, applications("restarting", 100));
+        last(600, List.of(TestProblems.of("cluster", "refused a connection")));
+        last(70, applications("blog", 1));
+
+        assertThat(sent).containsExactly("blog0 needs attention");
     }
 
     @Test
     void aShortRecoveryIsNoEnd() {
-        all(true);
-        pass(100);
-        all(false);
-        pass(20);
-        all(true);
-        pass(100);
-        assertThat(told).containsExactly("a began");
-    }
+        last(100, applications("blog", 1));
+        last(20, List.of());
+        last(100, applications("blog", 1));
 
-    @Test
-    void theSameIncidentCanComeBackAtOnce() {
-        all(true);
-        pass(100);
-        all(false);
-        pass(35);
-        all(true);
-        pass(100);
-        assertThat(told).containsExactly("a began", "a ended", "a began");
-    }
-
-    @Test
-    void anIncidentThatOnlyOneSeesIsToldByThatOne() {
-        balancers.get("c").sees = true;
-        pass(100);
-        balancers.get("c").sees = false;
-        pass(100);
-        assertThat(told.get(0)).isEqualTo("c began");
-        assertThat(told).hasSize(2).last().asString().endsWith("ended");
-    }
-
-    @Test
-    void itLastsAsLongAsOneSeesIt() {
-        all(true);
-        pass(100);
-        balancers.get("a").sees = false;
-        balancers.get("b").sees = false;
-        pass(600);
-        assertThat(told).containsExactly("a began");
-    }
-
-    @Test
-    void anotherOneTellsTheEndIfTheFirstHasDied() {
-        all(true);
-        pass(100);
-        die("a");
-        pass(100);
-        all(false);
-        pass(100);
-        assertThat(told).containsExactly("a began", "b ended");
-    }
-
-    @Test
-    void anotherOneTellsItIfTheFirstDiesBeforeAWebhookAccepts() {
-        balancers.get("a").webhookIsAway = true;
-        all(true);
-        pass(200);
-        die("a");
-        pass(100);
-        assertThat(told).containsExactly("a began", "b began");
-    }
-
-    @Test
-    void aNewLoadBalancerDoesNotTellItAgain() {
-        all(true);
-        pass(100);
-        Balancer fresh = new Balancer("0");
-        fresh.sees = true;
-        balancers.put("0", fresh);
-        pass(200);
-        all(false);
-        pass(200);
-        assertThat(told).hasSize(2).first().isEqualTo("a began");
-    }
-
-    @Test
-    void nothingIsRememberedForEver() {
-        all(true);
-        pass(100);
-        all(false);
-        pass(1000);
-        assertThat(balancers.values())
-                .allSatisfy(one -> assertThat(one.table.shared()).isEmpty());
-    }
-
-    @Test
-    void anIncidentThatWasSavedWithoutACodeIsRead() {
-        String line = "{'kind':'APPLICATION_LOST','subject':'blog','object':'application blog','severity':'ERROR',"
-                + "'summary':'blog is down','state':'TOLD','seen':true,"
-                + "'since':'2026-05-01T12:00:00Z','over':'1970-01-01T00:00:00Z'}";
-
-        SharedIncident incident = SharedIncident.read(line.replace('\'', '"')).get(LOST.key());
-
-        assertThat(incident.tracked().problem().sentence()).isEqualTo("blog is down");
-    }
-
-    @Test
-    void anIncidentThatReturnsAfterTheClockWasSetBackIsToldOnce() {
-        all(true);
-        pass(100);
-        all(false);
-        pass(60);
-        now = now.minus(Duration.ofDays(1));
-        all(true);
-        pass(200);
-        assertThat(told).containsExactly("a began", "a ended", "a began");
+        assertThat(sent).containsExactly("blog0 needs attention");
     }
 }

@@ -1,11 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
@@ -21,23 +18,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Events of one and of several load balancers. */
 final class EventsTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b");
-    private final EventFeed feed = new EventFeed(fleet.get("lb-a").view);
 
     @AfterEach
     void close() {
-        feed.close();
+
         fleet.values().forEach(balancer -> balancer.view.close());
     }
 
@@ -65,20 +56,6 @@ final class EventsTest {
         assertThat(events(events.path(1).path("time").asText()).findValuesAsText("message"))
                 .as("after the second one, which the other load balancer saw later")
                 .containsExactly("third");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PT2H", "-PT2H"})
-    void eventsOfALoadBalancerWithAWrongClockGetTheTimeOfTheOneThatIsAsked(String ahead) {
-        fleet.get("lb-b").ahead = Duration.parse(ahead);
-        happens("lb-a", "seen by both");
-        happens("lb-b", "seen by both");
-        happens("lb-b", "seen by the other one");
-
-        JsonNode events = events(Instant.now().minusSeconds(30).toString());
-
-        assertThat(events.findValuesAsText("message"))
-                .containsExactlyInAnyOrder("seen by both", "seen by the other one");
     }
 
     @Test
@@ -143,88 +120,6 @@ final class EventsTest {
         assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog").text())
                         .findValuesAsText("message"))
                 .containsExactly("changed", "lost");
-    }
-
-    @Test
-    void aClientGetsEachEventOfAllLoadBalancersOnce() {
-        happens("lb-a", "long known");
-        List<String> sent = new CopyOnWriteArrayList<>();
-        AtomicBoolean there = new AtomicBoolean(true);
-        feed.subscribe(
-                text -> {
-                    sent.add(text);
-                    return there.get();
-                },
-                Instant.now().plusMillis(1));
-        await().until(() -> !sent.isEmpty());
-
-        happens("lb-b", "news");
-        await().until(() -> String.join("", sent).contains("\"news\""));
-        happens("lb-a", "more");
-        await().until(() -> String.join("", sent).contains("\"more\""));
-
-        assertThat(String.join("", sent))
-                .doesNotContain("long known")
-                .containsOnlyOnce("\"news\"")
-                .contains("id: 2");
-        there.set(false);
-        happens("lb-a", "last");
-        await().until(() -> String.join("", sent).contains("\"last\""));
-        await("the thread ends with the last client")
-                .until(() -> Thread.getAllStackTraces().keySet().stream()
-                        .noneMatch(thread -> thread.getName().equals("scrimp-event-feed")));
-    }
-
-    @Test
-    void aClientThatComesBackGetsWhatItHasMissed() {
-        happens("lb-a", "known");
-        happens("lb-b", "missed");
-        String last = events("").path(0).path("time").asText();
-        List<String> sent = new CopyOnWriteArrayList<>();
-
-        feed.subscribe(sent::add, Instant.parse(last));
-
-        await().until(() -> !sent.isEmpty());
-        assertThat(sent.get(0)).contains("\"missed\"").doesNotContain("\"known\"");
-    }
-
-    @Test
-    void afterAFailureTheNextLookIsASecondLater() {
-        AtomicInteger looks = new AtomicInteger();
-        fleet.get("lb-a").beforeStatus = () -> {
-            looks.incrementAndGet();
-            throw new IllegalStateException("part of a test");
-        };
-        long start = System.nanoTime();
-        feed.subscribe(text -> true, Instant.now());
-        await().until(() -> looks.get() >= 2);
-        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofMillis(900));
-    }
-
-    @Test
-    void anEventThatGetsAnEarlierTimeIsNotNewAgain() {
-        EventDeduplicator sent = new EventDeduplicator();
-        Instant time = Instant.parse("2026-05-01T12:00:10Z");
-
-        assertThat(sent.add(list(time))).hasSize(1);
-        assertThat(sent.add(list(time))).isEmpty();
-        assertThat(sent.add(list(time.minusSeconds(2))))
-                .as("from a clock that is late")
-                .isEmpty();
-        assertThat(sent.add(list(time.minusSeconds(2), time.plusSeconds(5))))
-                .as("again")
-                .hasSize(1);
-        sent.forget(time.plus(Duration.ofMinutes(5)));
-        assertThat(sent.add(list(time))).hasSize(1);
-    }
-
-    private static JsonNode list(Instant... times) {
-        ArrayNode list = JsonNodeFactory.instance.arrayNode();
-        for (Instant time : times) {
-            ClusterEvent.info("endpoint-ejected", ClusterEvent.Target.ofApplication("blog"), "x")
-                    .writeTo(list.addObject().put("time", time.toString()));
-        }
-        return list;
     }
 
     @Test

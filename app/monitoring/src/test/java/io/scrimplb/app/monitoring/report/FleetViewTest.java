@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
@@ -15,8 +14,6 @@ import io.scrimplb.app.routing.EndpointProblems.Reason;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
-import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -34,10 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -150,16 +144,6 @@ final class FleetViewTest {
     }
 
     @Test
-    void requestsKeepTheirText() throws Exception {
-        var codec = FleetRequest.QUESTION.requests();
-        var request = new FleetRequest(FleetPart.LOAD_BALANCERS, "15m fleet ", 17);
-        String text = "{'part':'load-balancers','argument':'15m fleet ','sent-millis':17}".replace('\'', '"');
-
-        assertThat(codec.encoder().apply(request)).isEqualTo(text);
-        assertThat(codec.decoder().decode(text)).isEqualTo(request);
-    }
-
-    @Test
     void aLostNoteIsRepeated() {
         network.lose(message -> messages.get() <= 2);
 
@@ -261,62 +245,6 @@ final class FleetViewTest {
                 .isEmpty();
     }
 
-    @Test
-    void answersTheLogQueryOfAnOlderVersion() {
-        fail("lb-b", 1_000);
-
-        assertThat(read("lb-a", FleetPart.LOG, "true 9 0 0  true blog").path("log"))
-                .hasSize(1);
-        assertThat(read("lb-a", FleetPart.LOG, "false 9 0 0  true blog").path("log"))
-                .hasSize(1);
-    }
-
-    @Test
-    void filtersTheLogOfAnOlderVersionAndSaysWhenRequestsMayBeMissing() {
-        Peers older = new Peers();
-        older.answerLater(
-                FleetRequest.QUESTION,
-                Runnable::run,
-                (from, request) -> CompletableFuture.completedFuture(Entries.write(Stream.of(
-                        logged(200, null),
-                        logged(500, null),
-                        logged(404, "unknown-host"),
-                        logged(0, "no-applications")))));
-        network.join(
-                new Member("id-old", "old", Role.LOAD_BALANCER, InetSocketAddress.createUnresolved("old", 9999)),
-                older);
-
-        assertThat(log(LogQuery.Scope.FAILED, 5).findValuesAsText("status")).containsExactly("500");
-        assertThat(log(LogQuery.Scope.UNROUTED, 5).findValuesAsText("status")).containsExactly("404", "0");
-        assertThat(log(LogQuery.Scope.FAILED, 5).path("unanswered")).isEmpty();
-        assertThat(log(LogQuery.Scope.ALL, 4).path("unanswered")).isEmpty();
-        assertThat(log(LogQuery.Scope.FAILED, 4).path("unanswered")).hasSize(1);
-    }
-
-    private JsonNode log(LogQuery.Scope scope, int limit) {
-        return read("lb-a", FleetPart.LOG, new LogQuery("", scope, limit, 0, 0, "", true).encode());
-    }
-
-    private static RequestEntry logged(int status, @Nullable String error) {
-        return new RequestEntry(
-                LONG_AGO.toString(),
-                null,
-                "GET",
-                "/",
-                status,
-                0,
-                null,
-                null,
-                null,
-                error,
-                null,
-                false,
-                1L,
-                0L,
-                null,
-                "");
-    }
-
     private void fail(String balancer, long atMillis) {
         AccessRecord failed = new AccessRecord(
                 atMillis,
@@ -389,5 +317,18 @@ final class FleetViewTest {
                 0,
                 List.of(new UpstreamCondition.OfEndpoint(
                         "web-1", WEB1, 0, Map.of(EndpointFact.EJECTED, LONG_AGO), false)))));
+    }
+
+    @Test
+    void theProblemsOfPeersKeepWhatIdentifiesTheirAlerts() {
+        Problem problem = TestProblems.of(Subject.application("blog"), "fails", LONG_AGO)
+                .withKey("second")
+                .withReporter("web-1");
+        fleet.get("lb-b").problems.add(problem);
+
+        assertThat(fleet.get("lb-a").view.problemsOfPeers().get("id-lb-b").problems())
+                .singleElement()
+                .extracting(Problem::subject, Problem::key, Problem::reporter, Problem::sentence)
+                .containsExactly(problem.subject(), "second", "web-1", problem.sentence());
     }
 }

@@ -20,8 +20,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The traffic of the past, of one and of several load balancers. */
 final class HistoryTest {
@@ -121,18 +119,6 @@ final class HistoryTest {
         Instant start = Instant.parse(both.path("start").asText());
         assertThat(start.plus(STEP.multipliedBy(224)))
                 .isEqualTo(fleet.get("lb-a").clock.instant());
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PT2H", "-PT2H"})
-    void theTrafficOfALoadBalancerWithAWrongClockIsAddedToTheRightSteps(String ahead) {
-        fleet.get("lb-b").ahead = Duration.parse(ahead);
-        fleet.get("lb-b").clock.advance(Duration.parse(ahead));
-        requests("lb-b", "blog", 10, 200, 10);
-        pass(STEP, "lb-a", "lb-b");
-
-        assertThat(newest(read("15m", Scope.FLEET, ""), "requests-per-second").asDouble())
-                .isPositive();
     }
 
     @Test

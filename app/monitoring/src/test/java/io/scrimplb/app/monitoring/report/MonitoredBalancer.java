@@ -17,7 +17,6 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
-import io.scrimplb.testing.AdjustedClock;
 import io.scrimplb.testing.TestClock;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -46,9 +45,6 @@ final class MonitoredBalancer {
     /** The protocol of each port. */
     volatile Map<Integer, String> listeners = Map.of(443, "https");
 
-    /** How far its clock is ahead of that of the others. */
-    volatile Duration ahead = Duration.ZERO;
-
     final EventLog events;
     final RequestLogs logs = new RequestLogs(Optional.empty());
     final TestClock clock = new TestClock();
@@ -68,8 +64,8 @@ final class MonitoredBalancer {
 
     /** @param limit how long it waits for the others */
     MonitoredBalancer(SimulatedNetwork network, String name, Duration limit) {
-        Clock own = new AdjustedClock(STEADY, () -> ahead);
-        events = new EventLog(own);
+
+        events = new EventLog(STEADY);
         history = new TrafficHistory(traffic, clock, new FailureEvents(events, logs.sampler()), 3);
         view = new FleetView(
                 new LocalReport(this::status, traffic, () -> reasons, Optional::empty, logs.sampler()),
@@ -77,7 +73,7 @@ final class MonitoredBalancer {
                 history,
                 peers,
                 limit,
-                own);
+                () -> true);
         view.open(new FeatureContext());
         network.join(
                 new Member("id-" + name, name, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(name, 9999)),

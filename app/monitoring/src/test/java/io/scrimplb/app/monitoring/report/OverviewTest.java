@@ -59,7 +59,6 @@ final class OverviewTest {
     private final List<UpstreamSpec> upstreams = new ArrayList<>();
     private final Overview overview = new Overview(
             asked.view, () -> ProxySpec.of(List.of(), List.of(), upstreams), () -> SharedConfig.EMPTY, () -> "off");
-    private final EventFeed feed = new EventFeed(asked.view);
 
     @AfterEach
     void close() {
@@ -106,7 +105,7 @@ final class OverviewTest {
                 .collect(Collectors.toMap(one -> one[0], one -> List.of(one[1])));
         String path = "/api/v1/" + name;
         return Stream.concat(
-                        new FleetResources(asked.view, feed, overview, "now"::equals).all().stream(),
+                        new FleetResources(asked.view, overview, "now"::equals).all().stream(),
                         new HistoryResources(asked.view).all().stream())
                 .filter(resource ->
                         resource.path().equals(path) && (role == Access.OPERATE || resource.access() == role))

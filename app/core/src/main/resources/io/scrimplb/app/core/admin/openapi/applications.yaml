@@ -151,10 +151,7 @@ paths:
   /api/v1/events:
     get:
       summary: Recent events, oldest first
-      description: >-
-        Each load balancer remembers 1,000 events, even across restarts. With `Accept: text/event-stream`, it sends
-        events as they happen, for an hour. It allows 32 such streams, 16 per client; opening another one closes the
-        oldest.
+      description: Each load balancer remembers 1,000 events, even across restarts.
       parameters:
         - name: since
           in: query
@@ -162,22 +159,17 @@ paths:
           schema: {$ref: "#/components/schemas/Time"}
         - name: limit
           in: query
-          description: Maximum number of recent events to return. Does not apply to streams
+          description: Maximum number of recent events to return
           schema: {type: integer, minimum: 1}
         - name: object
           in: query
-          description: Only events about this object, such as `application blog`. Does not apply to streams
-          schema: {type: string}
-        - name: Last-Event-ID
-          in: header
-          description: Continues after this event
+          description: Only events about this object, such as `application blog`
           schema: {type: string}
       responses:
         "200":
           description: The events
           content:
             application/json: {schema: {$ref: "#/components/schemas/EventList"}}
-            text/event-stream: {schema: {type: string}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/load-balancers:
     get:
