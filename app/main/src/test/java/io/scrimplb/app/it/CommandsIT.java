@@ -53,7 +53,7 @@ class CommandsIT {
         Path chain = directory.resolve("chain.pem");
         Path key = directory.resolve("key.pem");
         TestCertificateAuthority.root("root").issue("other.test").write(chain, key);
-        fabric.block("one", 443);
+
         rig.applications(fabric, "web", "hello=8081");
         launch("one", "lb", "--join", fabric.address(2))
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_TLS_CHAIN_LOCATION", chain.toString())
@@ -80,7 +80,6 @@ class CommandsIT {
         assertThat(doctor.awaitExit()).isEqualTo(1);
         assertThat(faults(doctor))
                 .satisfiesExactlyInAnyOrder(
-                        port -> assertThat(port).contains("cannot reach port 443:", "Allow this TCP traffic"),
                         application -> assertThat(application)
                                 .contains("shop is down", "web:8082", "Start")
                                 .doesNotContain("blog"),

@@ -178,8 +178,7 @@ class Http3IT {
         aClientKeepsItsConnectionAtAnotherPort("--nat-rebinding");
 
         Scrimp doctor = rig.scrimp("doctor", "-c", balancer.file().toString()).run();
-        assertThat(doctor.stdout())
-                .anyMatch(line -> line.contains("UDP port " + port) && line.contains("no client from the Internet"));
+        assertThat(doctor.stdout()).anyMatch(line -> line.contains("UDP port " + port));
 
         damagedPacketsAreCounted(balancer);
         aBannedClientGetsNothing(balancer);

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.ReplicatedTable;
+import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.peers.TableSnapshot;
@@ -131,7 +132,7 @@ final class RootTable implements TableStorage<Root> {
                 .toList();
     }
 
-    CompletableFuture<?> put(List<Root> roots) {
+    CompletableFuture<Replication> put(List<Root> roots) {
         return replicated.put(roots, TIMEOUT);
     }
 

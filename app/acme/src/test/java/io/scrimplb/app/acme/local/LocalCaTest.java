@@ -6,11 +6,15 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
+import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -219,5 +224,27 @@ class LocalCaTest {
         first.kill();
         start(first);
         assertThat(nodes.values()).allMatch(node -> node.registry().material().localRootPublished());
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void rootsSurviveFaults() {
+        List<Root> roots = IntStream.range(0, 30)
+                .mapToObj(number -> Root.create(Instant.EPOCH))
+                .toList();
+        TableSimulation.of((process, context) -> {
+                    Worker worker = process.worker();
+                    var table = new RootTable(
+                            process.peers, process.roster, process.files.file(LocalCa.FILE, ""), worker, peer -> true);
+                    table.load();
+                    table.open(() -> {});
+                    worker.every(Duration.ofMinutes(1), table::greetPeers);
+                    return new TableSimulation.Replica(
+                            number -> table.put(List.of(roots.get(number))),
+                            number -> table.usable().contains(roots.get(number)),
+                            table::usable);
+                })
+                .withoutReadiness()
+                .run();
     }
 }

@@ -19,7 +19,6 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Origin;
-import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.util.ArrayList;

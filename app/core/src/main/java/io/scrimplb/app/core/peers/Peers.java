@@ -202,10 +202,6 @@ public final class Peers implements MembershipEvents {
         subscribers.put(topic, subscriber);
     }
 
-    void unsubscribe(String topic) {
-        subscribers.remove(topic);
-    }
-
     <M> Optional<M> decode(String topic, Codec<M> codec, Member from, String text) {
         try {
             return Optional.of(codec.decoder().decode(text));

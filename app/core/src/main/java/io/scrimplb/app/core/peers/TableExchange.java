@@ -208,11 +208,6 @@ final class TableExchange<V> {
         }
     }
 
-    void stopReceiving() {
-        List.of(pushes.name(), offers.name(), digestQuestion.name(), pageQuestion.name())
-                .forEach(peers::unsubscribe);
-    }
-
     PeerState stateOf(String peer) {
         if (completed.containsKey(peer)) {
             return PeerState.FETCHED;

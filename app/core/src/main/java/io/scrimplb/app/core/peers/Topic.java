@@ -40,10 +40,6 @@ public final class Topic<M> {
         this.codec = codec;
     }
 
-    String name() {
-        return name;
-    }
-
     /**
      * Subscribes to this topic, replacing any previous subscriber.
      *

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 
 /**
  * Checks a replicated table against random histories with message loss, partitions, pauses, crashes, wiped disks and
- * wrong clocks. It checks that the copies converge, and the first three promises of {@code guarantees.md}:
+ * skewed clocks. It checks that the copies converge, and the first three promises of {@code guarantees.md}:
  *
  * <ol>
  *   <li>An acknowledged change is lost only with all the disks that have acknowledged it.
@@ -26,6 +26,8 @@ import java.util.function.Supplier;
  *       unless those load balancers are a majority.
  *   <li>After a start or a pause, a load balancer that is ready has all changes.
  * </ol>
+ *
+ * <p>Each history ends with a single survivor, which must accept a change and keep it when empty disks join.
  */
 public final class TableSimulation {
     private static final int STEPS = 25;
@@ -115,6 +117,7 @@ public final class TableSimulation {
             fleet.repairNetwork();
             checkConvergence();
             checkReturn(fleet.hosts.get(0), fleet.hosts.get(1 + fleet.random.nextInt(2)));
+            checkSurvivor(fleet.hosts.get(0));
             assertThat(replicas.get(fleet.hosts.get(0)).contains().test(writes - 1))
                     .as("the last change is in force")
                     .isTrue();
@@ -201,6 +204,35 @@ public final class TableSimulation {
                 }
                 checkUpToDate(returning);
             }
+            checkConvergence();
+        }
+
+        /** The empty disks are a majority, and form a cluster of their own before they meet the survivor. */
+        private void checkSurvivor(Host survivor) {
+            fleet.hosts.stream().filter(host -> !host.equals(survivor)).forEach(Host::wipe);
+            fleet.run(7_000);
+            int earlier = acknowledged.size();
+            write(survivor);
+            fleet.run(7_000);
+            // Some tables hold only observations, which nobody acknowledges or saves.
+            if (earlier > 0) {
+                assertThat(acknowledged)
+                        .as("answers, including that of the survivor")
+                        .hasSize(earlier + 1);
+                assertThat(acknowledged.get(earlier).isOn(survivor))
+                        .as("the survivor has saved its change")
+                        .isTrue();
+                survivor.kill();
+                survivor.start();
+                fleet.run(7_000);
+            }
+            assertThat(contexts.get(survivor).isCaughtUp())
+                    .as("the survivor is ready")
+                    .isTrue();
+            fleet.partition(List.of(survivor));
+            fleet.hosts.forEach(Host::start);
+            fleet.run(7_000);
+            fleet.repairNetwork();
             checkConvergence();
         }
     }

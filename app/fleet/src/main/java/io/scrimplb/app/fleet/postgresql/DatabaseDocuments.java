@@ -14,7 +14,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -138,7 +137,7 @@ final class DatabaseDocuments {
                     "it has none of the documents that this load balancer knows, so it seems to have lost its"
                             + " data; restore it, or to accept the loss, stop all load balancers and delete " + copy);
         }
-        
+
         mirror = read;
         lastRead = began;
         failure = Optional.empty();

@@ -42,7 +42,7 @@ public record DoctorCommand(CommandContext context) {
         CommandSpec spec = CommandSpecs.create(
                 "doctor",
                 "Diagnoses problems and suggests how to fix them.\nChecks the local load balancer or"
-                        + " backend, including ports, firewalls, seeds, DNS, certificates,"
+                        + " backend, including ports, seeds, DNS, certificates,"
                         + " applications, clocks and limits. If no process is running, checks whether one could"
                         + " start.",
                 "",

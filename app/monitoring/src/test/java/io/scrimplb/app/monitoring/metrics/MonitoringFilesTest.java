@@ -91,11 +91,11 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void theSevenAlertRulesUseMetricsThatExist() throws IOException {
+    void theSixAlertRulesUseMetricsThatExist() throws IOException {
         JsonNode rules = new YAMLMapper()
                 .readTree(DIRECTORY.resolve("prometheus-rules.yml").toFile())
                 .at("/groups/0/rules");
-        assertThat(rules).hasSize(7);
+        assertThat(rules).hasSize(6);
         check(rules.findValuesAsText("expr"));
     }
 

@@ -4,8 +4,6 @@ import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -15,9 +13,6 @@ import java.util.concurrent.CompletableFuture;
  * rolled back or has not been promoted yet. Not thread-safe.
  */
 public final class SavedRollouts {
-
-    /** Soft limit on the file size, in characters. No more applications are added once the limit has been reached. */
-    private static final int MAX_CHARS = 3 << 20;
 
     private final SavedState file;
     private final ClusterMark cluster;
@@ -52,14 +47,7 @@ public final class SavedRollouts {
 
     private String text(List<RolloutMessage> messages) {
         StringBuilder text = new StringBuilder(cluster.text()).append('\n');
-        // The file's size is limited, so write the latest decisions first.
-        List<RolloutMessage> decidedFirst = new ArrayList<>(messages);
-        decidedFirst.sort(Comparator.comparingLong(message -> -message.state().decidedAt()));
-        for (RolloutMessage message : decidedFirst) {
-            if (text.length() < MAX_CHARS) {
-                text.append(RolloutCodec.write(message)).append('\n');
-            }
-        }
+        messages.forEach(message -> text.append(RolloutCodec.write(message)).append('\n'));
         return text.toString();
     }
 }

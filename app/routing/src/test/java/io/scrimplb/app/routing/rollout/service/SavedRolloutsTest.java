@@ -16,8 +16,6 @@ import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -88,18 +86,6 @@ class SavedRolloutsTest {
         Files.createFile(directory.resolve("state"));
 
         assertThat(write(List.of(MESSAGE))).get().asString().contains("rollouts.jsonl cannot be written");
-    }
-
-    @Test
-    void decisionsOfOperatorsAreKeptIfNotEverythingFits() {
-        RolloutState undecided = new RolloutState(0, STATE.choice(), STATE.step(), STATE.marks(), STATE.rollBacks());
-        List<RolloutMessage> messages =
-                new ArrayList<>(Collections.nCopies(20_000, new RolloutMessage("other", undecided)));
-        messages.add(MESSAGE);
-
-        write(messages);
-
-        assertThat(saved("one").read()).hasSizeLessThan(20_000).contains(MESSAGE);
     }
 
     private Optional<String> write(List<RolloutMessage> rollouts) {
