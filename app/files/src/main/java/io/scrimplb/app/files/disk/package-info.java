@@ -1,4 +1,4 @@
-/** Temporary files, and the quotas that divide resources among clients. */
+/** Temporary files. */
 @NullMarked
 package io.scrimplb.app.files.disk;
 
