@@ -94,7 +94,11 @@ class HonestTrafficIT {
                 - {name: secure, domains: app.test, listen-port: 8443, addresses: ["127.0.0.1:3000"]}
                 - {name: video, domains: video.test, listen-port: 8080, addresses: ["127.0.0.1:3001"]}
                 - {name: six, domains: six.test, listen-port: 8080, addresses: ["localhost:3006"]}
-                - {name: login, domains: login.test, listen-port: 8443, addresses: ["127.0.0.1:3000"], auth: {login: sso}}
+                - name: login
+                  domains: login.test
+                  listen-port: 8443
+                  addresses: ["127.0.0.1:3000"]
+                  filters: [{auth: {login: sso}}]
                 - {name: php, domains: php.test, listen-port: 8080, files: {dir: "%1$s", php: "%2$s"}}
                 - {name: neighbour, domains: neighbour.test, listen-port: 8080, files: {dir: "%1$s", php: "%2$s"}}
                 - name: rules
@@ -227,7 +231,8 @@ class HonestTrafficIT {
                 .environment("STATE_DIRECTORY", directory.resolve("disk/state").toString())
                 .jvm(Rig.operatorsJvm(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(192L << 20), 0)
                         .withHttp3()))
-                .start();
+                .start()
+                .awaitLog("event loops");
         rig.scrimp("backend", "--join", "127.0.0.1:9999", "--tunnel=on", "--app", "tunnel=3000,tunnel.test@8443")
                 .under(server)
                 .in(directory)

@@ -11,7 +11,6 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -160,7 +159,6 @@ final class FileRequest {
 
     private void list(DocumentRoot.Entry directory, DocumentRoot root, Resolver resolver) {
         if (reserve(ResponseLimits.Kind.LISTING)) {
-            long client = ClientAddresses.clientKey(request.client());
             DiskQueue.Ticket ticket = site.disk()
                     .resume(
                             call,
