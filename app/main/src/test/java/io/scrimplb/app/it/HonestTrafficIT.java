@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Sends ordinary traffic that defences tend to harm through the jar, with the defaults for {@code 192m}, and through
  * Caddy. Each visitor has a host of its own behind a line of 20 Mbit/s. {@code honest-traffic.mjs} plays the visitors and
- * the application.
+ * the application. {@code -Dscrimp.test.rows=REGEX} selects rows by their titles.
  */
 @Tag(Part.BROWSERS)
 class HonestTrafficIT {
@@ -57,25 +57,27 @@ class HonestTrafficIT {
         }
     }
 
-    /** The rows of each inner list run at the same time. */
+    /**
+     * The rows of each inner list run at the same time. Some leave out Caddy 2.6, which has no tunnels, lets a script wait
+     * for its client, and answers Chromium's small requests only after the pictures.
+     */
     private static final List<List<Row>> TABLE = List.of(
             List.of(
                     new Row("a URL within a path, beside a path rule", "path", "rules.test"),
                     new Row("the port behind a trusted proxy", "port", "app.test"),
                     new Row("an application at localhost that listens on ::1", "request", "six.test"),
-                    new Row("a user in 201 groups", "groups", "login.test")),
+                    new Row("a user in 201 groups, with forward auth", "groups", "login.test")),
             List.of(
                     new Row("small requests after 100 pictures", "gallery", "app.test"),
-                    new Row("the gallery in Chromium", "chromium", "app.test"),
+                    new Row("the gallery in Chromium", "chromium", "app.test", List.of(Proxy.SCRIMP)),
                     new Row("30 pictures and an outage of 8 s", "outage", "app.test"),
                     new Row("30 listeners and their neighbour", "listeners", "app.test"),
                     new Row("a pause of 100 s beside long polls", "pause", "video.test"),
                     new Row("an answer that begins after 90 s", "lateAnswer", "app.test")),
-            // Caddy has no tunnels, and lets a script wait for its client.
             List.of(
-                    new Row("the gallery over HTTP/3", "chromiumHttp3", "app.test"),
-                    new Row("the gallery through a tunnel", "gallery", "tunnel.test", List.of(Proxy.SCRIMP)),
-                    new Row("five slow downloads from a PHP pool of five", "php", "php.test", List.of(Proxy.SCRIMP))),
+                    new Row("the gallery over HTTP/3", "chromiumHttp3", "app.test", List.of(Proxy.SCRIMP)),
+                    new Row("the gallery through a tunnel", "gallery", "tunnel.test", List.of(Proxy.SCRIMP))),
+            List.of(new Row("five slow downloads from a PHP pool of five", "php", "php.test", List.of(Proxy.SCRIMP))),
             List.of(new Row("100 requests of 0.6 s", "burst", "app.test")));
 
     private static final String SCRIMP = """
@@ -174,7 +176,9 @@ class HonestTrafficIT {
             Map<String, Scrimp> visitors = new LinkedHashMap<>();
             for (Row row : together) {
                 for (Proxy proxy : row.proxies()) {
-                    visitors.put(proxy + ": " + row.title(), visit(row, proxy));
+                    if (row.title().matches(System.getProperty("scrimp.test.rows", ".*"))) {
+                        visitors.put(proxy + ": " + row.title(), visit(row, proxy));
+                    }
                 }
             }
             for (var visitor : visitors.entrySet()) {

@@ -33,6 +33,8 @@ final class TestEndpoint implements AutoCloseable {
     private final AtomicLong requests = new AtomicLong();
     private final Thread accepting = new Thread(this::accept, "origin");
 
+    private volatile boolean smallBuffers;
+
     private TestEndpoint(ServerSocket server, Application application) {
         this.server = server;
         this.application = application;
@@ -51,7 +53,7 @@ final class TestEndpoint implements AutoCloseable {
     static TestEndpoint at(InetSocketAddress address, Application application) throws IOException {
         ServerSocket server = new ServerSocket();
         server.setReuseAddress(true);
-        server.bind(address, 512);
+        server.bind(address, 4096);
         TestEndpoint origin = new TestEndpoint(server, application);
         origin.accepting.setDaemon(true);
         origin.accepting.start();
@@ -63,6 +65,11 @@ final class TestEndpoint implements AutoCloseable {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         String head = "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: " + bytes.length + "\r\n\r\n";
         out.write((head + body).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** From now on, a response that nobody reads takes kilobytes of this machine's memory instead of megabytes. */
+    void useSmallBuffers() {
+        smallBuffers = true;
     }
 
     int port() {
@@ -94,6 +101,9 @@ final class TestEndpoint implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket) {
             socket.setTcpNoDelay(true);
+            if (smallBuffers) {
+                socket.setSendBufferSize(64 * 1024);
+            }
             InputStream in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
             while (true) {
                 String[] line = HttpClientConnection.line(in).split(" ", 3);

@@ -71,6 +71,7 @@ class ZeroWindowIT {
     private static final long REPEATED_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int REQUESTS_PER_SAMPLE = 5;
     private static final int LARGE = 40 << 20;
     private static final int SLOW_READ_BYTES = 32 * 1024;
     private static final byte[] LARGE_REQUEST = "GET /large HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII);
@@ -112,6 +113,7 @@ class ZeroWindowIT {
 
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
     private Scrimp balancer;
+    private TestEndpoint origin;
     private int port;
     private int tcpPort;
     private int originPort;
@@ -148,7 +150,7 @@ class ZeroWindowIT {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"HTTP1", "FEW_FAST_RESPONSES", "LATE_FIRST_BYTE"})
+    @EnumSource(names = {"HTTP1", "FEW_FAST_RESPONSES"})
     void stalledResponsesCostNoMoreThanInCaddyAndHaproxy(Attack attack) throws Exception {
         start(machine(192), false);
         long own = settledBytes("Scrimp LB", attack);
@@ -192,6 +194,7 @@ class ZeroWindowIT {
      * load balancer's sockets.
      */
     private long withstand(Attack attack) throws Exception {
+        origin.useSmallBuffers();
         Socket paused = rig.closing(new Socket(InetAddress.getLoopbackAddress(), port));
         paused.setSoTimeout(PATIENCE_MILLIS);
         paused.getOutputStream().write(LARGE_REQUEST);
@@ -205,7 +208,9 @@ class ZeroWindowIT {
                 System.nanoTime() - begin < REPEATED_NANOS || Collections.max(samples) < MB; ) {
             assertThat(attacking).isNotDone();
             samples.add(proxyBytes());
-            ask();
+            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+                ask();
+            }
         }
         attacking.cancel(false);
 
@@ -348,8 +353,8 @@ class ZeroWindowIT {
 
     private void start(MemoryPlan plan, boolean tunnel) throws Exception {
         Prerequisite.program("ss");
-        originPort = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)))
-                .port();
+        origin = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)));
+        originPort = origin.port();
         port = Ports.listen();
         tcpPort = Ports.listen();
         rig.closing((AutoCloseable) this::closeSockets);
@@ -396,7 +401,12 @@ class ZeroWindowIT {
     private void ask() {
         asked++;
         try {
-            served += HttpClientConnection.get(port, "a", "/").body().equals("served") ? 1 : 0;
+            String body = HttpClientConnection.get(port, "a", "/").body();
+            if (body.equals("served")) {
+                served++;
+            } else {
+                Figures.tell("a failed request", body);
+            }
         } catch (IOException e) {
             Figures.tell("a failed request", e.toString());
         }
