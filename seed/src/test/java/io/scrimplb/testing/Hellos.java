@@ -32,7 +32,7 @@ public final class Hellos {
                 .extension(13, list(2, numbers(0x0403, 0x0804, 0x0401)))
                 .protocols("h2", "http/1.1")
                 .extension(43, list(1, numbers(GREASE, 0x0304, 0x0303)))
-                .extension(51, new byte[1200])
+                .extension(51, list(2, join(numbers(0x11ec), list(2, new byte[1216]))))
                 .extension(0x1a1a, new byte[] {0});
     }
 

@@ -11,7 +11,6 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.RequestWriter;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.Responder;
-import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -52,7 +51,6 @@ public final class HealthRequest {
     private final Consumer<CheckResult> result;
     private boolean reported;
     private @Nullable Future<?> deadline;
-    private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
     private @Nullable HealthCall call;
 
@@ -93,12 +91,6 @@ public final class HealthRequest {
             handler = tls.handlers(loop, endpoint.address(), timeout, handler, this::connectFailed);
         }
         deadline = loop.executor().schedule(this::late, timeout.toNanos(), TimeUnit.NANOSECONDS);
-        waiting = loop.executor()
-                .scheduleWithFixedDelay(
-                        () -> endpoint.state().blockedWorker().waiting(loop.tick()),
-                        BlockedWorkerDetector.WAIT_NANOS,
-                        BlockedWorkerDetector.WAIT_NANOS,
-                        TimeUnit.NANOSECONDS);
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
@@ -225,9 +217,6 @@ public final class HealthRequest {
     private void report(CheckResult found) {
         if (!reported) {
             reported = true;
-            if (found.kind() == CheckResult.Kind.LATE) {
-                target.endpoint().state().blockedWorker().checkTimedOut(loop.tick());
-            }
             result.accept(found);
         }
     }
@@ -235,9 +224,6 @@ public final class HealthRequest {
     private void end() {
         if (call != null) {
             call.end();
-        }
-        if (waiting != null) {
-            waiting.cancel(false);
         }
         Future<?> pending = deadline;
         deadline = null;

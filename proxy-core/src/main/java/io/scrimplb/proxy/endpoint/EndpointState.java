@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.endpoint;
 
-import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.spec.LocalEndpoint;
@@ -33,7 +32,6 @@ public final class EndpointState {
     private final EndpointHealth health = new EndpointHealth();
     private final ConnectAttemptDelay connectPatience = new ConnectAttemptDelay();
     private final ResponseTime responseTime = new ResponseTime();
-    private final BlockedWorkerDetector blockedWorker = new BlockedWorkerDetector();
     private volatile boolean http1Only;
     private volatile @Nullable ExpectedUse expectedUse;
     private volatile @Nullable EndpointLoad load;
@@ -79,14 +77,6 @@ public final class EndpointState {
 
     public EndpointHealth health() {
         return health;
-    }
-
-    /**
-     * Returns the detector that notices when idle keep-alive connections tie up the endpoint's workers. This can happen
-     * on servers that have only a few workers.
-     */
-    public BlockedWorkerDetector blockedWorker() {
-        return blockedWorker;
     }
 
     public ResponseTime responseTime() {

@@ -842,7 +842,9 @@ public final class Exchange {
             return false;
         }
         Attempt attempt = search.attempt();
-        attempt.waiting(request.endNanos(), request.done(), from.reused());
+        if (request.done()) {
+            attempt.waiting(request.endNanos());
+        }
         boolean gone = attempt.doubtsHost() && attempt.isHostGone(from.hostSilence());
         if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
             dropEndpoint();

@@ -114,7 +114,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
     }
 
     /**
-     * Returns an additional ID for connection migration. The ID is not derived from {@code input}, because Netty passes
+     * Returns an additional ID for a connection. The ID is not derived from {@code input}, because Netty passes
      * the same input several times and needs a different ID each time.
      */
     @Override

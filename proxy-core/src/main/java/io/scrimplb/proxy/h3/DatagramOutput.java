@@ -16,7 +16,6 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,10 +49,6 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     private boolean flushPlanned;
     private int unflushedBytes;
     private long written;
-    private @Nullable Redirection redirection;
-    private @Nullable Predicate<DatagramPacket> filter;
-
-    private record Redirection(InetSocketAddress from, InetSocketAddress to) {}
 
     /** @param dropped called for each write that is dropped */
     DatagramOutput(AmplificationLimit limit, Consumer<DropReason> dropped) {
@@ -70,30 +65,6 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
                 .setWriteBufferWaterMark(new WriteBufferWaterMark(MAX_UNSENT_BYTES / 2, MAX_UNSENT_BYTES));
     }
 
-    /** Runs an action, and sends the packets that it writes for one address to another. */
-    void redirect(InetSocketAddress from, InetSocketAddress to, Runnable action) {
-        redirection = new Redirection(from, to);
-        try {
-            action.run();
-        } finally {
-            redirection = null;
-        }
-    }
-
-    /** Runs an action, and sends only those of its packets that {@code keeps} accepts. */
-    void filter(Predicate<DatagramPacket> keeps, Runnable action) {
-        filter = keeps;
-        try {
-            action.run();
-        } finally {
-            filter = null;
-        }
-    }
-
-    boolean isRedirecting() {
-        return redirection != null;
-    }
-
     /** Number of writes so far. */
     long written() {
         return written;
@@ -102,14 +73,6 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
-        if (filter != null && !filter.test(packet)) {
-            packet.release();
-            promise.trySuccess();
-            return;
-        }
-        if (redirection != null && redirection.from().equals(packet.recipient())) {
-            packet = new DatagramPacket(packet.content(), redirection.to());
-        }
         int size = packet.content().readableBytes();
         // Apply the amplification limit. Handshake packets (long header) are exempt, because quiche already limits
         // them.
@@ -171,7 +134,7 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     @Override
     public int maxNumSegments() {
-        return segmenting && !isRedirecting() && filter == null ? MAX_SEGMENTS : 0;
+        return segmenting ? MAX_SEGMENTS : 0;
     }
 
     @Override

@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A client's QUIC connection, including its handshake. Each request is a stream. Runs on the socket's event loop.
  *
- * <p>A client that changes its IP address is asked to reconnect. This ensures that access rules, bans and limits apply
+ * <p>A client that changes its address or port has to reconnect. This ensures that access rules, bans and limits apply
  * to the new address.
  */
 final class H3ClientConnection extends SweepableHandler
@@ -68,19 +68,13 @@ final class H3ClientConnection extends SweepableHandler
      * The maximum number of network paths (client address and port) that quiche tracks per connection. Packets from
      * further paths are ignored.
      */
-    static final int MAX_PATHS = 16;
+    static final int MAX_PATHS = 4;
 
     /**
      * Maximum number of bytes that a client may send during the handshake, including retransmissions. See {@link
      * NativeMemoryGuard} for their memory cost.
      */
     static final int MAX_HANDSHAKE_BYTES = 24 * 1024;
-
-    /**
-     * How many times a client may change its address before it is asked to reconnect. The value is well below {@code
-     * MAX_PATHS}, because the address may change again while the last requests finish.
-     */
-    private static final int MAX_MOVES = MAX_PATHS / 2;
 
     /** Memory still used by each finished stream, because the quiche library keeps the stream's ID. */
     private static final int ENDED_STREAM_BYTES = 16;
@@ -99,9 +93,6 @@ final class H3ClientConnection extends SweepableHandler
      * drop the connection as idle during a slow request. Browsers do so after 30 s.
      */
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    /** How long a closing connection waits to resend data that was lost at the client's previous address. */
-    private static final long MAX_RESENDING_NANOS = TimeUnit.SECONDS.toNanos(40);
 
     /** Idle timeout that applies while there is no memory for new connections. */
     private static final long CROWDED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -130,7 +121,6 @@ final class H3ClientConnection extends SweepableHandler
     private final QuicChannel channel;
     private final ClientPeer peer;
     private final ProvedAddresses addresses;
-    private final PathValidations.Observer paths;
     private final Runnable proved;
     private final QuicProgress progress;
     private final GoAwayTiming timing = new GoAwayTiming();
@@ -139,7 +129,7 @@ final class H3ClientConnection extends SweepableHandler
     private boolean established;
     private boolean closed;
     private int unidirectional;
-    private int moves;
+    private long handshakeInputBytes;
 
     /**
      * The start of the current idle period. It is reset when the handshake completes, a stream ends, or shutdown
@@ -160,28 +150,38 @@ final class H3ClientConnection extends SweepableHandler
      */
     private long usefulness;
 
+    /** Whether the client has changed its address or port during a request. */
+    private boolean interrupted;
+
+    private long interruptedNanos;
     private boolean goingAway;
     private long goAwayNanos;
     private long firstRefusedId = ALL_STREAMS;
 
     /** @param proved called when the handshake ends, whether or not it succeeded */
     H3ClientConnection(
-            Http3Port port,
-            H2Resources resources,
-            QuicChannel channel,
-            ProvedAddresses addresses,
-            PathValidations.Observer paths,
-            Runnable proved) {
+            Http3Port port, H2Resources resources, QuicChannel channel, ProvedAddresses addresses, Runnable proved) {
+
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();
         this.channel = channel;
         this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
         this.addresses = addresses;
-        this.paths = paths;
         this.proved = proved;
         this.progress = new QuicProgress(loop.now());
         this.idleSinceNanos = loop.now();
+    }
+
+    /** Returns the connections of all ports on the calling event loop. */
+    static List<H3ClientConnection> allOn(Loop loop) {
+        List<H3ClientConnection> all = new ArrayList<>();
+        loop.forEachSweepable(sweepable -> {
+            if (sweepable instanceof H3ClientConnection connection) {
+                all.add(connection);
+            }
+        });
+        return all;
     }
 
     @Override
@@ -240,8 +240,11 @@ final class H3ClientConnection extends SweepableHandler
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof QuicPathEvent.Validated path) {
             addresses.add(path.remote().getAddress());
-        } else if (event instanceof QuicPathEvent.PeerMigrated moved
-                && (++moves >= MAX_MOVES || !moved.remote().getAddress().equals(peer.inet()))) {
+        } else if (event instanceof QuicPathEvent.New) {
+            if (isBusy() && !interrupted) {
+                interrupted = true;
+                interruptedNanos = loop.now();
+            }
             beginShutdown();
         }
     }
@@ -371,6 +374,12 @@ final class H3ClientConnection extends SweepableHandler
             }
             return;
         }
+        // quiche does not resend all that was lost on an old path, so a transfer could hang instead of failing. The
+        // client can be told only after it has had time to validate its new path.
+        if (interrupted && isBusy() && nowNanos - interruptedNanos > progress.reactionNanos()) {
+            abort();
+            return;
+        }
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
@@ -403,11 +412,8 @@ final class H3ClientConnection extends SweepableHandler
 
     /** Returns whether the client seems to have received the last responses, or has had enough time to do so. */
     private boolean hasLingered(long nowNanos) {
-        long idleNanos = nowNanos - idleSinceNanos;
-        if (paths.mayResend()) {
-            return idleNanos > (port.drains() ? LingeringClose.SENDING_NANOS : MAX_RESENDING_NANOS);
-        }
-        return progress.mayClose(idleSinceNanos, nowNanos) || idleNanos > LingeringClose.SENDING_NANOS;
+
+        return progress.mayClose(idleSinceNanos, nowNanos) || idleNanos() > LingeringClose.SENDING_NANOS;
     }
 
     private boolean isBacklogged() {
@@ -450,7 +456,9 @@ final class H3ClientConnection extends SweepableHandler
     @Override
     public long heapBytes() {
         long bytes = Footprint.QUIC
-                + (established ? nextStreamId / STREAM_ID_STEP * ENDED_STREAM_BYTES : Footprint.QUIC_HANDSHAKE);
+                + (established
+                        ? nextStreamId / STREAM_ID_STEP * ENDED_STREAM_BYTES
+                        : Footprint.QUIC_HANDSHAKE + Footprint.ofHandshakeInput(handshakeInputBytes));
         for (H3ClientStream stream : streams) {
             bytes += stream.heapBytes();
         }
@@ -474,14 +482,22 @@ final class H3ClientConnection extends SweepableHandler
         return progress.unexplainedBytes(channel);
     }
 
-    /**
-     * Aborts the handshake if the client has sent too many bytes. The QUIC library buffers handshake data before the
-     * client's address is verified, so without a limit anyone could use up memory with spoofed packets.
-     */
-    void limitHandshake() {
-        if (!established && unexplainedBytes() > MAX_HANDSHAKE_BYTES) {
-            ended(HandshakeResult.MALFORMED);
-            abort();
+    boolean isInHandshake() {
+        return !established && !closed;
+    }
+
+    long idleNanos() {
+        return loop.now() - idleSinceNanos;
+    }
+
+    /** Updates the memory estimate of an unfinished handshake, and aborts it if the client has sent too many bytes. */
+    void measureHandshake() {
+        if (isInHandshake()) {
+            handshakeInputBytes = unexplainedBytes();
+            if (handshakeInputBytes > MAX_HANDSHAKE_BYTES) {
+                ended(HandshakeResult.MALFORMED);
+                abort();
+            }
         }
     }
 

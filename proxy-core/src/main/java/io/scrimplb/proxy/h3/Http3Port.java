@@ -19,15 +19,12 @@ import io.scrimplb.proxy.transport.SocketApi;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The UDP port on which a TLS listener serves HTTP/3. The threading rules of {@link DatagramService} apply unless a
@@ -39,14 +36,6 @@ public final class Http3Port implements DatagramService {
      * their connection. Each has at most {@link QuicSocket#MAX_DATAGRAM_BYTES} bytes.
      */
     static final int MAX_PASSING = 512;
-
-    /**
-     * The format tag for handover state. A {@link DatagramState} description has the form {@code quic1 SIGNING_KEY
-     * DESCRIPTOR...}, with one descriptor per {@link HandoverRelay} socket.
-     */
-    private static final String FORMAT = "quic1";
-
-    private static final Logger log = LoggerFactory.getLogger(Http3Port.class);
 
     /**
      * The connection limits shared by TCP and QUIC. An accepted connection counts towards the limits until it closes.
@@ -67,7 +56,6 @@ public final class Http3Port implements DatagramService {
     private final ListenerHandle listener;
     private final Admission admission;
     private final QuicContexts tls;
-    private final HandoverRelay relay;
     private final int tag;
     private final LongSupplier memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
     private final AtomicInteger passing = new AtomicInteger();
@@ -78,9 +66,12 @@ public final class Http3Port implements DatagramService {
      */
     private final AtomicInteger users = new AtomicInteger(1);
 
-    private volatile byte[] key = new byte[ConnectionIds.KEY_BYTES];
+    private final byte[] key = new byte[ConnectionIds.KEY_BYTES];
     private volatile @Nullable DatagramSockets sockets;
     private volatile @Nullable Runnable closeSockets;
+
+    /** Set while the port is being passed to another process, and completed when its last connection has ended. */
+    private volatile @Nullable CompletableFuture<Void> emptied;
 
     /** @param resources the resources of each event loop, in loop order */
     public Http3Port(List<H2Resources> resources, ProxyContext context, ListenerHandle listener, Admission admission) {
@@ -89,7 +80,6 @@ public final class Http3Port implements DatagramService {
         this.listener = listener;
         this.admission = admission;
         this.tls = new QuicContexts(() -> context.snapshot().certificates(), this::needsTcp);
-        this.relay = new HandoverRelay(resources.get(0).loop(), this::relayed);
         SecureRandom random = new SecureRandom();
         random.nextBytes(key);
         this.tag = random.nextInt();
@@ -149,10 +139,6 @@ public final class Http3Port implements DatagramService {
         return tls;
     }
 
-    HandoverRelay relay() {
-        return relay;
-    }
-
     int tag() {
         return tag;
     }
@@ -167,7 +153,7 @@ public final class Http3Port implements DatagramService {
 
     /** Returns whether this port is shutting down, so that connections must close once their requests have finished. */
     boolean drains() {
-        return closeSockets != null || context.drains(listener);
+        return closeSockets != null || emptied != null || context.drains(listener);
     }
 
     /**
@@ -179,22 +165,14 @@ public final class Http3Port implements DatagramService {
     }
 
     void release() {
-        if (users.decrementAndGet() == 0) {
-            relay.close();
+        int remaining = users.decrementAndGet();
+        CompletableFuture<Void> waiting = emptied;
+        if (remaining <= 1 && waiting != null) {
+            waiting.complete(null);
+        }
+        if (remaining == 0) {
             tls.clear();
             Objects.requireNonNull(closeSockets).run();
-        }
-    }
-
-    private void relayed(InetAddress local, InetSocketAddress client, ByteBuf datagram) {
-        int at = QuicSocket.ownIdOffset(datagram);
-        if (at >= 0) {
-            pass(
-                    local,
-                    ConnectionIds.index(datagram, at),
-                    client,
-                    datagram,
-                    resources.get(0).loop());
         }
     }
 
@@ -222,28 +200,31 @@ public final class Http3Port implements DatagramService {
     // ---- Handover and closing
 
     @Override
-    public DatagramState handOver() {
-        String inboxes = String.join(" ", relay.open(tag));
-        return new DatagramState(FORMAT + " " + Base64.getEncoder().encodeToString(key) + " " + inboxes, List.of());
+    public CompletableFuture<Void> prepareHandOver() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        emptied = done;
+        if (users.get() <= 1) {
+            done.complete(null);
+        }
+        return done;
     }
 
-    /**
-     * Takes over this port during a restart. Existing connections stay with the old process, so we forward their
-     * datagrams there. We also copy the old signing key to keep QUIC Retry tokens valid.
-     */
+    /** Closes the remaining connections, so that their clients reconnect without waiting for a timeout. */
+    @Override
+    public DatagramState handOver() {
+        for (Loop loop : loops()) {
+            loop.executor()
+                    .execute(() -> H3ClientConnection.allOn(loop).stream()
+                            .filter(connection -> connection.listener() == listener)
+                            .forEach(H3ClientConnection::abort));
+        }
+        return DatagramState.NONE;
+    }
+
     @Override
     public void takeOver(DatagramState before) {
         before.discard();
-        List<String> words = List.of(before.description().trim().split(" ", -1));
-        if (words.size() < 2 || !words.get(0).equals(FORMAT)) {
-            return;
-        }
-        try {
-            key = Arrays.copyOf(Base64.getDecoder().decode(words.get(1)), ConnectionIds.KEY_BYTES);
-            words.stream().skip(2).limit(HandoverRelay.MAX_PREDECESSORS).forEach(relay::relayTo);
-        } catch (IllegalArgumentException e) {
-            log.warn("HTTP/3 connections will be closed when the process is replaced: {}", e.getMessage());
-        }
+        emptied = null;
     }
 
     /** Stops accepting connections. The sockets stay open until the last connection has ended. */

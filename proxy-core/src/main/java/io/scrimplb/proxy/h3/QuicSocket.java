@@ -27,7 +27,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,8 +94,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final DatagramOutput output;
     private final NativeMemoryGuard guard;
     private final UploadBrake brake;
+    private final UnfinishedHandshakes handshakes;
     private final AmplificationLimit amplification = new AmplificationLimit();
-    private final PathValidations validations;
 
     /**
      * The source address of each unvalidated handshake, by connection ID. A handshake must stay on this address.
@@ -110,9 +109,6 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private long secondNanos;
     private int unprovedThisSecond;
 
-    /** Handshake bytes received since the handshake size limit was last checked. */
-    private int handshakeBytes;
-
     // State of the datagram that the codec is currently reading.
     private @Nullable DatagramPacket reading;
     private boolean withoutToken;
@@ -124,8 +120,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         this.socket = socket;
         this.guard = new NativeMemoryGuard(NativeMemoryGuard::residentBytes, port.memoryCeiling());
         this.brake = new UploadBrake(this::backloggedSenders, System.nanoTime());
+        this.handshakes = new UnfinishedHandshakes(loop);
         this.output = new DatagramOutput(amplification, this::drop);
-        this.validations = new PathValidations(output, this::passed);
     }
 
     @Override
@@ -148,7 +144,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
      * Returns the offset of the destination connection ID in a datagram. Returns -1 if the ID's length shows that this
      * proxy did not issue it.
      */
-    static int ownIdOffset(ByteBuf datagram) {
+    private static int ownIdOffset(ByteBuf datagram) {
         int start = datagram.readerIndex();
         if (datagram.readableBytes() <= ID_LENGTH_OFFSET + ConnectionIds.LENGTH) {
             return -1;
@@ -186,9 +182,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             boolean own = at >= 0 && ConnectionIds.tag(datagram, at) == port.tag();
             if (own && ConnectionIds.index(datagram, at) != socket.index()) {
                 port.pass(local, ConnectionIds.index(datagram, at), packet.sender(), datagram, loop);
-            } else if (own
-                    || at < 0
-                    || !port.relay().forward(ConnectionIds.tag(datagram, at), local, packet.sender(), datagram)) {
+            } else {
                 read(ctx, packet, own);
             }
         } finally {
@@ -198,7 +192,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Processes a datagram that belongs to this socket, but was received and forwarded by another socket or process.
+     * Processes a datagram that belongs to this socket, but was received and forwarded by another socket.
      */
     void passed(InetSocketAddress client, byte[] datagram) {
         loop.tick();
@@ -232,9 +226,6 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             drop(DropReason.LIMIT);
             return;
         }
-        if (validations.holdsBack(ctx, packet)) {
-            return;
-        }
         if (ids == null) {
             ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
             ctx.pipeline().addLast(output, codec(ids));
@@ -251,7 +242,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         reading = packet;
         withoutToken = false;
         try {
-            validations.passToCodec(ctx, packet);
+            ctx.fireChannelRead(packet.retain());
         } finally {
             reading = null;
         }
@@ -261,10 +252,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
         } else {
             guard.received(size, this::connections);
-            handshakeBytes += ofHandshake && datagram.readableBytes() < size ? size : 0;
-            if (handshakeBytes >= NativeMemoryGuard.INTERVAL_BYTES) {
-                handshakeBytes = 0;
-                connections().forEach(H3ClientConnection::limitHandshake);
+            if (ofHandshake && datagram.readableBytes() < size) {
+                handshakes.received(size);
             }
         }
     }
@@ -276,13 +265,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     }
 
     private List<H3ClientConnection> connections() {
-        List<H3ClientConnection> all = new ArrayList<>();
-        loop.forEachSweepable(one -> {
-            if (one instanceof H3ClientConnection connection) {
-                all.add(connection);
-            }
-        });
-        return all;
+        return H3ClientConnection.allOn(loop);
     }
 
     private @Nullable DropReason refusal(DatagramPacket packet, boolean own, boolean initial) {
@@ -349,7 +332,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 .initialMaxStreamDataBidirectionalRemote(H2Limits.STREAM_WINDOW_BYTES)
                 .initialMaxStreamsUnidirectional(UNIDIRECTIONAL_STREAMS)
                 .initialMaxStreamDataUnidirectional(UNIDIRECTIONAL_WINDOW_BYTES)
-                .activeMigration(true)
+                .activeMigration(false)
                 .activeConnectionIdLimit(H3ClientConnection.MAX_PATHS)
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
                 .option(QuicChannelOption.SEGMENTED_DATAGRAM_PACKET_ALLOCATOR, output)
@@ -378,11 +361,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
             var addresses = new ProvedAddresses(amplification, connection);
-            PathValidations.Observer paths = validations.observer(connection, addresses);
-            connection.pipeline().addLast(paths);
-            connection
-                    .pipeline()
-                    .addLast(new H3ClientConnection(port, resources, connection, addresses, paths, proved));
+            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {
             proved.run();
             drop(DropReason.LIMIT);

@@ -10,9 +10,9 @@
  *        └ H3ClientStream    one per request; the third kind of ClientStream
  * </pre>
  *
- * <p>A connection cannot move to another event loop or process. Its connection IDs identify both, so a datagram that is
- * received elsewhere is forwarded to its owner. See {@link io.scrimplb.proxy.h3.ConnectionIds} and {@link
- * io.scrimplb.proxy.h3.HandoverRelay}.
+ * <p>A connection cannot move to another event loop or process. Its {@linkplain
+ * io.scrimplb.proxy.h3.ConnectionIds connection IDs} identify its socket, to which other sockets forward its datagrams.
+ * Clients reconnect when their address changes or the process is replaced.
  */
 @NullMarked
 package io.scrimplb.proxy.h3;

@@ -13,7 +13,7 @@ import io.scrimplb.proxy.h2.H2ClientConnection;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.tls.ClientCertificate;
-import io.scrimplb.proxy.tls.ClientHello;
+import io.scrimplb.proxy.tls.ClientHelloReader;
 import io.scrimplb.proxy.tls.TlsRecordDecoder;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.Footprint;
@@ -35,6 +35,7 @@ final class ClientHandshake extends SweepableHandler {
     private final LoopResources resources;
     private final ListenerHandle listener;
     private final TlsRecordDecoder records;
+    private final HandshakeInput input;
     private final SslHandler engine;
     private final boolean challenge;
     private final @Nullable String serverName;
@@ -49,27 +50,24 @@ final class ClientHandshake extends SweepableHandler {
             ListenerHandle listener,
             TlsRecordDecoder records,
             SslHandler engine,
-            ClientHello hello,
+            ClientHelloReader reader,
             boolean asksForCertificate,
             long beginNanos) {
         this.resources = resources;
         this.listener = listener;
         this.records = records;
         this.engine = engine;
-        this.challenge = hello.isAcmeChallenge();
-        this.serverName = hello.serverName();
+        this.input = new HandshakeInput(resources.loop().memory(), reader);
+        this.challenge = reader.hello().isAcmeChallenge();
+        this.serverName = reader.hello().serverName();
         this.asksForCertificate = asksForCertificate;
         this.beginNanos = beginNanos;
-    }
-
-    /** Returns the additional memory that a connection needs during its handshake. */
-    static int footprint(boolean asksForCertificate) {
-        return asksForCertificate ? Footprint.HANDSHAKE + Footprint.CLIENT_CHAIN : Footprint.HANDSHAKE;
     }
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         ctx = context;
+        context.pipeline().addAfter(context.pipeline().context(records).name(), null, input);
         resources.loop().addToSweep(this);
     }
 
@@ -110,6 +108,7 @@ final class ClientHandshake extends SweepableHandler {
         String version = engine.engine().getSession().getProtocol();
         String protocol = engine.applicationProtocol();
         records.established(version);
+        context.pipeline().remove(input);
         ClientCertificate shown = null;
         if (asksForCertificate) {
             shown = new ClientCertificate(serverName, engine.engine().getSession());
@@ -135,7 +134,7 @@ final class ClientHandshake extends SweepableHandler {
         if (!over) {
             over = true;
             resources.loop().removeFromSweep(this);
-            resources.loop().memory().charge(-footprint(asksForCertificate));
+            resources.loop().memory().charge(-Footprint.HANDSHAKE - input.memoryBytes());
             listener.counters().handshake(resources.loop().index(), result);
         }
     }
@@ -187,7 +186,7 @@ final class ClientHandshake extends SweepableHandler {
 
     @Override
     public long heapBytes() {
-        return Footprint.SOCKET + Footprint.TLS + footprint(asksForCertificate);
+        return Footprint.SOCKET + Footprint.TLS + Footprint.HANDSHAKE + input.memoryBytes();
     }
 
     @Override

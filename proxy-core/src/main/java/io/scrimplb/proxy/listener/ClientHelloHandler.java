@@ -213,7 +213,7 @@ final class ClientHelloHandler extends SweepableHandler {
             refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
             return;
         }
-        loop.memory().charge(Footprint.TLS + ClientHandshake.footprint(asks));
+        loop.memory().charge(Footprint.TLS + Footprint.HANDSHAKE);
         TlsRecordDecoder records = new TlsRecordDecoder();
         // Disable Netty's handshake timer. The event loop's periodic check enforces the timeout without needing a timer
         // per connection.
@@ -225,7 +225,7 @@ final class ClientHelloHandler extends SweepableHandler {
         // Encrypts and decrypts.
         pipeline.addLast(engine);
         // Watches the handshake, then adds the handler for the decrypted connection.
-        pipeline.addLast(new ClientHandshake(resources, listener, records, engine, hello, asks, beginNanos));
+        pipeline.addLast(new ClientHandshake(resources, listener, records, engine, reader, asks, beginNanos));
         ctx.fireChannelRead(bytes);
         ctx.fireChannelReadComplete();
         if (!ctx.isRemoved()) {

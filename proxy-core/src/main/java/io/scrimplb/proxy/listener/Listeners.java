@@ -34,8 +34,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -47,6 +49,9 @@ import org.slf4j.LoggerFactory;
 
 /** Manages a proxy's listening sockets. Callers must hold the proxy's lock. */
 public final class Listeners {
+    /** How long HTTP/3 requests may continue before a handover. New HTTP/3 clients wait or use TCP meanwhile. */
+    private static final int DATAGRAM_DRAIN_SECONDS = 2;
+
     private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
     private record Bound(ListenerSpec spec, ListenerHandle handle, BoundPort sockets) {
@@ -224,12 +229,19 @@ public final class Listeners {
      */
     public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
         datagramsHeld = true;
-        Map<InetSocketAddress, DatagramState> states = new HashMap<>();
+        Map<InetSocketAddress, DatagramSockets> ports = new HashMap<>();
         all().forEach(open -> {
             if (open.sockets instanceof DatagramSockets udp && served.contains(open.address())) {
-                states.put(open.address().address(), udp.handOver());
+                ports.put(open.address().address(), udp);
             }
         });
+        CompletableFuture.allOf(ports.values().stream()
+                        .map(udp -> udp.service().prepareHandOver())
+                        .toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, DATAGRAM_DRAIN_SECONDS, TimeUnit.SECONDS)
+                .join();
+        Map<InetSocketAddress, DatagramState> states = new HashMap<>();
+        ports.forEach((address, udp) -> states.put(address, udp.handOver()));
         return states;
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.tls;
 
+import io.netty.handler.ssl.OpenSslSession;
+import io.netty.handler.ssl.util.LazyX509Certificate;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateEncodingException;
@@ -7,6 +9,7 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -28,15 +31,22 @@ public final class ClientCertificate {
     static final int MAX_CHAIN_BYTES = 16 * 1024;
 
     /**
-     * Estimated bytes of memory used per byte of a client's certificate chain. This covers the TLS engine's copies, the
-     * parsed certificates and the HTTP header that carries the certificate.
+     * Estimated bytes of memory used per byte of a client's certificate chain. This covers the TLS engine's copies, our
+     * own copy and the HTTP headers that carry the certificate.
      */
     private static final int MEMORY_PER_BYTE = 8;
 
-    private static final X509Certificate[] NONE = {};
+    /** The worst case with the JDK's TLS engine, whose session keeps the parsed certificates. */
+    private static final int PARSED_MEMORY_PER_BYTE = 64;
 
     private final @Nullable String serverName;
-    private final X509Certificate[] chain;
+
+    /** The chain stays encoded, because a stranger's certificate can take fifty times its size once it is parsed. */
+    private List<byte[]> chain = List.of();
+
+    private final int memoryPerByte;
+    private long notBeforeMillis;
+    private long notAfterMillis;
 
     /**
      * Caches the result of validating the chain against each set of trusted CAs. The value is the expiry time in epoch
@@ -53,19 +63,23 @@ public final class ClientCertificate {
      */
     public ClientCertificate(@Nullable String serverName, SSLSession session) {
         this.serverName = serverName;
-        this.chain = chain(session);
+        this.memoryPerByte = session instanceof OpenSslSession ? MEMORY_PER_BYTE : PARSED_MEMORY_PER_BYTE;
+        try {
+            List<byte[]> sent = Arrays.stream(session.getPeerCertificates())
+                    .map(ClientCertificate::der)
+                    .toList();
+            // BoringSSL accepts some certificates that the JDK cannot parse.
+            X509Certificate leaf = new LazyX509Certificate(sent.get(0));
+            notBeforeMillis = leaf.getNotBefore().toInstant().toEpochMilli();
+            notAfterMillis = leaf.getNotAfter().toInstant().toEpochMilli();
+            chain = sent;
+        } catch (SSLPeerUnverifiedException | IllegalStateException noneOrUnreadable) {
+            // The client counts as having no certificate.
+        }
     }
 
-    private static X509Certificate[] chain(SSLSession session) {
-        try {
-            Certificate[] sent = session.getPeerCertificates();
-            // BoringSSL accepts some certificates that the JDK cannot parse, and Netty parses a certificate only on
-            // first use. Force parsing now, so that a failure is caught here.
-            var unused = sent[0].getPublicKey();
-            return Arrays.copyOf(sent, sent.length, X509Certificate[].class);
-        } catch (SSLPeerUnverifiedException | IllegalStateException noneOrUnreadable) {
-            return NONE;
-        }
+    private X509Certificate[] parse() {
+        return chain.stream().map(LazyX509Certificate::new).toArray(X509Certificate[]::new);
     }
 
     /**
@@ -78,17 +92,16 @@ public final class ClientCertificate {
 
     /** Returns whether the client sent a certificate. The methods below require one. */
     public boolean isPresent() {
-        return chain.length > 0;
+        return !chain.isEmpty();
     }
 
     /** Returns whether the certificate is within its validity period, which may end while the connection is open. */
     public boolean isCurrent(long epochMillis) {
-        return chain[0].getNotBefore().toInstant().toEpochMilli() <= epochMillis
-                && epochMillis <= chain[0].getNotAfter().toInstant().toEpochMilli();
+        return notBeforeMillis <= epochMillis && epochMillis <= notAfterMillis;
     }
 
     public boolean isTrustedBy(ClientTrust trust, long epochMillis) {
-        return epochMillis <= verdicts.computeIfAbsent(trust, first -> first.acceptsUntil(chain));
+        return epochMillis <= verdicts.computeIfAbsent(trust, first -> first.acceptsUntil(parse()));
     }
 
     /**
@@ -97,7 +110,7 @@ public final class ClientCertificate {
      */
     public String subject() {
         if (subject == null) {
-            byte[] name = chain[0].getSubjectX500Principal().getName().getBytes(StandardCharsets.UTF_8);
+            byte[] name = parse()[0].getSubjectX500Principal().getName().getBytes(StandardCharsets.UTF_8);
             StringBuilder text = new StringBuilder();
             boolean escaped = false;
             for (int i = 0; i < name.length; i++) {
@@ -122,21 +135,21 @@ public final class ClientCertificate {
      */
     public String encoded() {
         if (encoded == null) {
-            encoded = ":" + Base64.getEncoder().encodeToString(der(chain[0])) + ":";
+            encoded = ":" + Base64.getEncoder().encodeToString(chain.get(0)) + ":";
         }
         return encoded;
     }
 
     /** Returns the estimated memory that the chain adds to the connection. */
     public int memoryBytes() {
-        return MEMORY_PER_BYTE * bytes(chain);
+        return memoryPerByte * chain.stream().mapToInt(der -> der.length).sum();
     }
 
     static int bytes(X509Certificate[] chain) {
         return Arrays.stream(chain).mapToInt(one -> der(one).length).sum();
     }
 
-    private static byte[] der(X509Certificate certificate) {
+    private static byte[] der(Certificate certificate) {
         try {
             return certificate.getEncoded();
         } catch (CertificateEncodingException e) {

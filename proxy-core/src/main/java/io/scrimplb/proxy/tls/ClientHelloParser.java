@@ -14,6 +14,15 @@ import org.jspecify.annotations.Nullable;
  * and another program might act on different copies, such as two different server names.
  */
 final class ClientHelloParser {
+    /**
+     * Maximum number of entries in a list. TLS libraries allocate objects for each entry, however small. Browsers send
+     * fewer than 30, and a client that names every public CA sends about 150.
+     */
+    static final int MAX_ENTRIES = 256;
+
+    /** Maximum length of a list of two-byte codes. A scanner that offers every registered cipher suite still fits. */
+    static final int MAX_CODES = 512;
+
     private static final int RANDOM_BYTES = 32;
     private static final int MAX_SESSION_ID_BYTES = 32;
     private static final int TLS13 = 0x0304;
@@ -22,7 +31,11 @@ final class ClientHelloParser {
     private static final int SUPPORTED_GROUPS = 10;
     private static final int SIGNATURE_ALGORITHMS = 13;
     private static final int APPLICATION_PROTOCOLS = 16;
+    private static final int PRE_SHARED_KEY = 41;
     private static final int SUPPORTED_VERSIONS = 43;
+    private static final int CERTIFICATE_AUTHORITIES = 47;
+    private static final int CERTIFICATE_SIGNATURE_ALGORITHMS = 50;
+    private static final int KEY_SHARE = 51;
 
     private static final int HOST_NAME = 0;
     /** Maximum length of a DNS name (RFC 1035, 2.3.4), including a trailing dot. */
@@ -59,7 +72,7 @@ final class ClientHelloParser {
      *
      * @param message the bytes to parse; no other data may follow the ClientHello
      * @param from the index of the first byte after the type and length fields
-     * @return the parsed message, or null if it is malformed
+     * @return the parsed message, or null if it is malformed or one of its lists is too long
      */
     static @Nullable ClientHello parse(byte[] message, int from) {
         try {
@@ -91,7 +104,8 @@ final class ClientHelloParser {
             if (extensions != end) {
                 throw new Malformed();
             }
-            while (at < end) {
+            for (int count = 1; at < end; count++) {
+                checkCount(count);
                 int type = number(2, end);
                 int extensionEnd = part(2, end);
                 extension(type, extensionEnd);
@@ -123,7 +137,31 @@ final class ClientHelloParser {
                 once(16);
                 version13 = numbers(whole(1, end)).contains(TLS13);
             }
+            case CERTIFICATE_SIGNATURE_ALGORITHMS -> numbers(whole(2, end));
+            case CERTIFICATE_AUTHORITIES -> skipEntries(0, 2, 0, whole(2, end));
+            case KEY_SHARE -> skipEntries(Short.BYTES, 2, 0, whole(2, end));
+            case PRE_SHARED_KEY -> {
+                // Identities with their ages, and then their binders.
+                skipEntries(0, 2, Integer.BYTES, part(2, end));
+                skipEntries(0, 1, 0, whole(2, end));
+            }
             default -> {}
+        }
+    }
+
+    /** Counts a list that only the TLS library reads. Each entry has a length-prefixed field between two fixed parts. */
+    private void skipEntries(int bytesBefore, int lengthBytes, int bytesAfter, int end) throws Malformed {
+        for (int count = 1; at < end; count++) {
+            checkCount(count);
+            skip(bytesBefore, end);
+            at = part(lengthBytes, end);
+            skip(bytesAfter, end);
+        }
+    }
+
+    private static void checkCount(int entries) throws Malformed {
+        if (entries > MAX_ENTRIES) {
+            throw new Malformed();
         }
     }
 
@@ -175,6 +213,7 @@ final class ClientHelloParser {
                 throw new Malformed();
             }
             names.add(new String(bytes, at, name - at, StandardCharsets.ISO_8859_1));
+            checkCount(names.size());
             at = name;
         }
         if (names.isEmpty()) {
@@ -185,7 +224,7 @@ final class ClientHelloParser {
 
     /** Reads a non-empty list of two-byte numbers that extends to {@code end}. */
     private List<Integer> numbers(int end) throws Malformed {
-        if (at == end || (end - at) % 2 != 0) {
+        if (at == end || (end - at) % 2 != 0 || (end - at) / 2 > MAX_CODES) {
             throw new Malformed();
         }
         List<Integer> list = new ArrayList<>((end - at) / 2);

@@ -30,7 +30,7 @@ public final class ClientHelloReader {
         CLEAR_TEXT,
         /** Neither TLS nor text. */
         FOREIGN,
-        /** The input starts like TLS but is malformed. */
+        /** The input starts like TLS but is malformed, or has a list that is too long. */
         MALFORMED,
         /** The ClientHello is larger than {@link #MAX_BYTES}. */
         TOO_LARGE
@@ -64,6 +64,11 @@ public final class ClientHelloReader {
             throw new IllegalStateException("there is no ClientHello");
         }
         return found;
+    }
+
+    /** Returns the total size of the records that have been examined. */
+    public int recordBytes() {
+        return nextRecord;
     }
 
     private State parse(ByteBuf in) {

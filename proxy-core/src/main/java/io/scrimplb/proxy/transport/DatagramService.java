@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.transport;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Serves the datagrams of one UDP port. Methods other than {@link #attach} are called by one thread at a time, outside
@@ -15,6 +16,16 @@ public interface DatagramService {
      * receive {@link io.netty.channel.socket.DatagramPacket}s, and reply through the same socket.
      */
     void attach(DatagramSockets.Socket socket);
+
+    /**
+     * Begins to finish the work that cannot be handed over, and accepts no more of it until {@link #takeOver}. The port
+     * is still being read.
+     *
+     * @return completes when no such work is left
+     */
+    default CompletableFuture<Void> prepareHandOver() {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /**
      * Exports the port's state for a handover to a new process. Called while neither process is reading from the port.

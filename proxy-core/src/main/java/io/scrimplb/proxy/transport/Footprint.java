@@ -23,11 +23,11 @@ public final class Footprint {
     /** Additional native memory during a TLS handshake. */
     public static final int HANDSHAKE = 12_000;
 
-    /**
-     * Additional memory during a handshake that requests a client certificate, because the engine buffers the whole
-     * chain.
-     */
-    public static final int CLIENT_CHAIN = 32_000;
+    /** The fixed sizes of handshakes include this much input, which is enough for a post-quantum ClientHello. */
+    private static final int USUAL_HANDSHAKE_INPUT = 2_560;
+
+    /** Memory per byte of further input, which may consist of tiny names or certificates that each become an object. */
+    private static final int HANDSHAKE_INPUT_FACTOR = 32;
 
     /** The codec of an HTTP/2 connection, without its HPACK table. */
     public static final int HTTP2 = 4_000;
@@ -77,6 +77,11 @@ public final class Footprint {
     /** Like {@link #ofStalled}, for the sending direction alone. */
     public static int ofStalledOutput(Channel channel) {
         return SendBuffer.isSent(channel) ? 0 : KernelSocket.MAX_UNSENT_BYTES;
+    }
+
+    /** Returns the additional memory of an unfinished TLS or QUIC handshake whose client has sent so many bytes. */
+    public static long ofHandshakeInput(long bytes) {
+        return HANDSHAKE_INPUT_FACTOR * Math.max(0, bytes - USUAL_HANDSHAKE_INPUT);
     }
 
     /** Records extra memory that a TLS connection retains from its handshake until it closes. */

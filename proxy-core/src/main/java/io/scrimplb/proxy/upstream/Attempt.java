@@ -6,7 +6,6 @@ import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.Standing;
@@ -69,12 +68,6 @@ public final class Attempt {
     private long begunNanos;
     private int status;
     private int busyConnects;
-
-    /**
-     * Set when this request has to wait for the endpoint, which may have run out of workers. We notify this detector
-     * when the response finally arrives.
-     */
-    private @Nullable BlockedWorkerDetector awaitedWorker;
 
     /** Whether the current attempt may last indefinitely, as a WebSocket does. */
     private boolean openEnded;
@@ -394,10 +387,6 @@ public final class Attempt {
         Endpoint endpoint = current;
         if (endpoint != null) {
             status = responseStatus;
-            endpoint.state().blockedWorker().responded(askedNanos, loop.now());
-            if (awaitedWorker != null && awaitedWorker == endpoint.state().blockedWorker()) {
-                awaitedWorker.waitEnded();
-            }
 
             endpoint.state().counters().responded(loop.index(), loop.now() - begunNanos, loop.now());
             endpoint.state().responseTime().observe(loop.now() - askedNanos, responseStatus >= 500, loop.now());
@@ -430,19 +419,13 @@ public final class Attempt {
     }
 
     /**
-     * Records that the request is still waiting for a response. Called periodically by the event loop.
+     * Records that a complete request is still waiting for a response. Called periodically by the event loop.
      *
-     * @param askedNanos when the last byte of the request was sent. During an upload, pass the time when the headers
-     *     were sent
-     * @param reused whether the connection has already carried a response
+     * @param askedNanos when the last byte of the request was sent
      */
-    public void waiting(long askedNanos, boolean complete, boolean reused) {
+    public void waiting(long askedNanos) {
         long waitedNanos = loop.now() - askedNanos;
-        if (current != null && !reused && waitedNanos >= BlockedWorkerDetector.WAIT_NANOS) {
-            awaitWorker(current);
-        }
-        if (current != null && upstream != null && complete) {
-            current.state().blockedWorker().requestWaits(askedNanos, loop.now());
+        if (current != null && upstream != null) {
             trials.waiting(upstream, current, waitedNanos, loop.now());
         }
     }
@@ -461,11 +444,6 @@ public final class Attempt {
         }
         // An application that sets its own idle timeout has decided how long a download may occupy it.
         return upstream.health().timeouts().tunnelIdle().isEmpty() && state.inFlight() >= pick.capacity(current);
-    }
-
-    private void awaitWorker(Endpoint endpoint) {
-        awaitedWorker = endpoint.state().blockedWorker();
-        awaitedWorker.waiting(loop.now());
     }
 
     /**
@@ -519,7 +497,6 @@ public final class Attempt {
         if (among == null || waitedNanos < endpoint.state().connectPatience().nanos()) {
             return false;
         }
-        awaitWorker(endpoint);
         learn(endpoint, Outcome.CONNECT_TIMEOUT);
         boolean stopped = endpoint.state().health().liveness(loop.now()) != Liveness.RUNNING;
         if (endpoint == session && !stopped) {
@@ -676,6 +653,5 @@ public final class Attempt {
         awaitsWithdrawal = false;
         session = null;
         busyConnects = 0;
-        awaitedWorker = null;
     }
 }

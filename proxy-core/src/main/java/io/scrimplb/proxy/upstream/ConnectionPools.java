@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
 import java.util.ArrayList;
@@ -50,16 +49,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
      */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
-    /**
-     * The {@link BlockedWorkerDetector} closes keep-alive connections that seem to block an endpoint's workers. It can
-     * be wrong, so it may close at most 25 per quarter second.
-     */
-    private static final int MAX_UNWANTED = 25;
-
     private final Loop loop;
     private final Map<EndpointState, List<C>> pools = new IdentityHashMap<>();
     private int idleCount;
-    private int unwanted;
     private int sweepIndex = NOT_SWEPT;
 
     /** A connection that can be pooled. */
@@ -79,9 +71,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
          */
         @Nullable
         Object owner();
-
-        /** Returns whether the connection has carried more than one request. */
-        boolean reused();
 
         void close();
 
@@ -116,7 +105,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 index = findNewest(pool, hasBody ? null : sender, nowNanos, maxIdleNanos);
             }
             if (index < 0) {
-                if (shouldMakeRoom(endpoint, pool, nowNanos)) {
+                if (shouldMakeRoom(pool, nowNanos)) {
                     closeOldest(pool);
                 }
                 break;
@@ -130,27 +119,15 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             }
             found.close();
         }
-        endpoint.blockedWorker().freeSingleWorker(nowNanos);
         return null;
-    }
-
-    /** Closes the oldest idle connection to free the endpoint's only worker. */
-    private void closeBlocking(EndpointState endpoint) {
-        List<C> pool = pools.get(endpoint);
-        if (pool != null && !pool.isEmpty() && unwanted < MAX_UNWANTED) {
-            unwanted++;
-            closeOldest(pool);
-        }
     }
 
     /**
      * Decides whether to close the oldest idle connection before opening a new one. Idle connections can pile up when
      * each is usable by only one client. Left open, they could occupy all of the endpoint's workers.
      */
-    private boolean shouldMakeRoom(EndpointState endpoint, List<C> pool, long nowNanos) {
-        return pool.size() >= MAX_PASSED_OVER
-                || nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS
-                || endpoint.blockedWorker().mayLackWorkers(nowNanos);
+    private boolean shouldMakeRoom(List<C> pool, long nowNanos) {
+        return pool.size() >= MAX_PASSED_OVER || nowNanos - pool.get(0).idleSinceNanos() > REPLACEABLE_NANOS;
     }
 
     /**
@@ -182,24 +159,6 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 || endpoint.sendsSurplus(nowNanos)) {
             return false;
         }
-        BlockedWorkerDetector worker = endpoint.blockedWorker();
-        if (connection.reused()) {
-            worker.servedAgain(connection.idleSinceNanos());
-        } else {
-            worker.servedNew(nowNanos);
-        }
-        if (worker.hasSingleWorker(nowNanos)) {
-            // An idle keep-alive connection blocks a server that has only one worker. Register a callback with which a
-            // new request can close the connection. Register it before reading inFlight(), so that a request starting
-            // right now is not missed.
-            worker.setIdleCloser(() -> loop.executor().execute(() -> closeBlocking(endpoint)));
-        }
-        if (!pool.isEmpty()) {
-            worker.servesSeveral();
-        } else if (unwanted < MAX_UNWANTED && worker.shouldCloseAfterResponse(endpoint.inFlight() == 0, nowNanos)) {
-            unwanted++;
-            return false;
-        }
         idleCount++;
         connection.idleSinceNanos(nowNanos);
         pool.add(connection);
@@ -216,16 +175,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
     @Override
     public void sweep(long nowNanos) {
-        unwanted = 0;
         pools.entrySet().removeIf(entry -> {
             boolean retired = entry.getKey().retired();
             if (retired || entry.getKey().health().isHeld()) {
                 closeAll(entry.getValue());
             } else {
                 closeOld(entry.getValue(), nowNanos);
-                if (!entry.getValue().isEmpty()
-                        && entry.getKey().blockedWorker().shouldCloseIdle(nowNanos)) {
-                    closeOldest(entry.getValue());
+                if (entry.getKey().inFlight() > 0) {
+                    closeReserved(entry.getKey(), entry.getValue(), nowNanos);
                 }
             }
             return retired;
@@ -259,6 +216,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private void closeOld(List<C> pool, long nowNanos) {
         while (!pool.isEmpty() && nowNanos - pool.get(0).idleSinceNanos() > MAX_IDLE_NANOS) {
             closeOldest(pool);
+        }
+    }
+
+    /** A connection that only one client may use must not occupy a worker for long while others have requests. */
+    private void closeReserved(EndpointState endpoint, List<C> pool, long nowNanos) {
+        for (C connection : List.copyOf(pool)) {
+            if (connection.owner() != null && nowNanos - connection.idleSinceNanos() > REPLACEABLE_NANOS) {
+                remove(endpoint, connection);
+                connection.close();
+            }
         }
     }
 

@@ -10,10 +10,9 @@ import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -23,12 +22,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -114,9 +111,21 @@ class BusyEndpointTest {
     }
 
     @Test
-    void anIdleConnectionDoesNotKeepTheOnlyWorkerFromOtherClients() throws IOException {
+    void withoutReuseTheOnlyWorkerServesAllClients() throws IOException {
         ServerSocket host = proxy.with(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-        proxy.start(SpecBuilder.webTo((InetSocketAddress) host.getLocalSocketAddress()));
+        EndpointSpec endpoint = SpecBuilder.endpoint((InetSocketAddress) host.getLocalSocketAddress(), 100, false);
+        UpstreamSpec upstream = new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint));
+        HealthSpec usual = upstream.health();
+        HealthSpec withoutReuse = new HealthSpec(
+                usual.check(),
+                usual.maxEjectedPercent(),
+                usual.slowStart(),
+                usual.retryTimeout(),
+                usual.site(),
+                usual.timeouts(),
+                HealthSpec.Reuse.NEVER);
+        proxy.start(SpecBuilder.web().upstream(upstream.with(withoutReuse)).route("*", "/", "app"));
+        long start = System.nanoTime();
         List<RawClient> clients = List.of(
                 proxy.client().send(POST),
                 proxy.client().send(POST),
@@ -126,61 +135,10 @@ class BusyEndpointTest {
         proxy.with(serveInTurn(host));
 
         proxy.awaitNothingInFlight();
+        assertThat(System.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
         for (RawClient client : clients) {
             assertThat(client.response().status()).isEqualTo(204);
         }
-    }
-
-    @Test
-    void aSingleWorkerLosesKeepAliveAfterTwoRequestsHaveWaitedForIt() throws IOException {
-        ServerSocket host = proxy.with(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-        proxy.start(SpecBuilder.webTo((InetSocketAddress) host.getLocalSocketAddress()));
-        for (int i = 0; i < 3; i++) {
-            proxy.client().send(POST);
-        }
-        await().until(() -> proxy.server().activeExchanges() == 3);
-
-        for (int i = 0; i < 3; i++) {
-            Socket socket = proxy.with(host.accept());
-            WireReader reader = new WireReader(socket.getInputStream());
-            reader.head();
-            socket.getOutputStream().write(DONE.getBytes(StandardCharsets.US_ASCII));
-            if (i == 2) {
-                // No connection is waiting now, so this request would reuse a pooled connection.
-                proxy.awaitNothingInFlight();
-                proxy.client().head("GET / HTTP/1.1", "Host: a.test");
-            }
-            assertThat(reader.head()).isEmpty();
-        }
-    }
-
-    @Test
-    void aHealthCheckThatTimesOutBesideAnIdleConnectionTurnsKeepAliveOff() throws IOException {
-        AtomicReference<CompletableFuture<String>> health =
-                new AtomicReference<>(CompletableFuture.completedFuture("up"));
-        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
-                200, exchange.target().equals("/up") ? health.get().join() : "connection " + exchange.connection())));
-        HealthCheckSpec check = new HealthCheckSpec("/up", Duration.ofMillis(50), Duration.ofSeconds(1), 1, 1);
-        List<EndpointSpec> endpoints = List.of(SpecBuilder.endpoint(endpoint.address(), 100, false));
-        proxy.start(SpecBuilder.web()
-                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints)
-                        .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
-                .route("*", "/", "app"));
-        RawClient client = proxy.client();
-        client.get("a.test", "/");
-
-        health.set(finished);
-        await().until(this::isUnhealthy);
-        finish();
-        await().until(() -> !isUnhealthy());
-
-        String firstConnection = client.get("a.test", "/").text();
-        assertThat(client.get("a.test", "/").text()).isNotEqualTo(firstConnection);
-    }
-
-    private boolean isUnhealthy() {
-        var application = proxy.server().traffic().conditions().iterator().next();
-        return application.endpoints().get(0).facts().containsKey(EndpointFact.UNHEALTHY);
     }
 
     /** Serves one connection until the proxy closes it, and only then the next one. */

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.WireReader;
+import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -114,7 +115,7 @@ class ConnectionOwnerTest {
     }
 
     @Test
-    void sendersAddNoConnectionsAfterOneHasWaitedForAWorker() throws IOException {
+    void reservedConnectionsDoNotOccupyAllWorkersUntilTheyTimeOut() throws IOException {
         CompletableFuture<Boolean> workerFreed = new CompletableFuture<>();
         AcceptingSocket scarce = proxy.with(AcceptingSocket.start("two workers at first", (socket, number) -> {
             if (number > 2) {
@@ -125,15 +126,11 @@ class ConnectionOwnerTest {
         }));
         proxy.start(SpecBuilder.webTo(scarce.address()));
 
-        for (int i = 0; i < 20; i++) {
-            upload(proxy.client(), "");
-        }
-        RawClient sender = proxy.client();
-        String owned = upload(sender, "");
+        long start = System.nanoTime();
         for (int i = 0; i < 3; i++) {
             upload(proxy.client(), "");
         }
 
-        assertThat(upload(sender, "")).isNotEqualTo(owned);
+        assertThat(System.nanoTime() - start).isLessThan(ConnectionPools.MAX_IDLE_NANOS);
     }
 }

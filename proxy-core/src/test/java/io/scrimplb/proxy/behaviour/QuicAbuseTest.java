@@ -25,7 +25,6 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
-import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -41,7 +40,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -138,21 +136,6 @@ final class QuicAbuseTest {
         }
         // Ends the request, whose client is gone.
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
-    }
-
-    @Test
-    @Tag(Part.TIMING)
-    void aClientThatHasMovedGetsItsWholeDownload() throws Exception {
-        DatagramPath path = proxy.with(new DatagramPath(proxy.address(SECURE)));
-        QuicPeer client = client(path.address());
-        QuicPeer.Call download = client.get(HOST, "/large");
-        await().until(() -> proxy.server().activeExchanges() == 1);
-
-        DatagramSocket moved = path.sender("127.0.0.5", true);
-        path.route(number -> moved);
-        release.complete(null);
-
-        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
     }
 
     @Test

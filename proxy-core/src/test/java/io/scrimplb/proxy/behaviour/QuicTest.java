@@ -49,11 +49,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -524,222 +522,38 @@ final class QuicTest {
         }
     }
 
-    @Test
-    void aClientKeepsItsConnectionWhenItsPortChanges() throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        QuicPeer client = client(path.address());
-        client.get(HOST, "/").body();
-
-        QuicPeer.Call lasting = client.open("POST", HOST, "/digest");
-        awaitActive(1);
-
-        // The kernel gives most ports to another socket than the last one.
-        for (int i = 0; i < 12; i++) {
-            if (i == 6) {
-                assertThat(client.get(HOST, "/").status()).isEqualTo(200);
-                assertThat(client.goAways()).isEmpty();
-            }
-            DatagramSocket moved = path.sender("127.0.0.1", true);
-            path.route(number -> moved);
-            long before = counters().bytesIn();
-            lasting.send(new byte[1]);
-            await().until(() -> counters().bytesIn() > before);
-        }
-
-        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12]));
-        assertThat(client.goAways()).as("before quiche runs out of paths").isNotEmpty();
-    }
-
-    /** Chromium changes its port when packets are late. The first packet to the new port carries the challenge. */
-    @Test
-    void aDownloadSurvivesAChangeOfPortWhoseChallengeIsLost() throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        QuicPeer client = client(path.address());
-        client.get(HOST, "/").body();
-        AtomicInteger answers = new AtomicInteger();
-        DatagramSocket moved = path.sender("127.0.0.1", () -> answers.incrementAndGet() > 1);
-        QuicPeer.Call download = client.get(HOST, "/large");
-        download.head();
-
-        path.route(number -> moved);
-
-        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
-        assertThat(answers).as("few packets are small").hasValueLessThan(LARGE / 500);
-    }
-
     @ParameterizedTest
-    @CsvSource({"127.0.0.1,0", "127.0.0.5,0", "127.0.0.1,1"})
-    void dataThatWasSentToThePreviousAddressIsSentAgain(String newHost, int lostChallenges) throws Exception {
-        proxy.start(spec());
+    @ValueSource(strings = {"127.0.0.1", "127.0.0.5"})
+    void aClientThatMovesBetweenRequestsIsAnsweredAndHasToConnectAgain(String newHost) throws Exception {
+        proxy.start(spec().clientIdle(NEVER));
         DatagramPath path = path();
-        AtomicBoolean deaf = new AtomicBoolean();
-        AtomicInteger lost = new AtomicInteger();
-        DatagramSocket old = path.sender("127.0.0.1", () -> !(deaf.get() && lost.incrementAndGet() > 0));
-        path.route(number -> old);
         QuicPeer client = client(path.address());
         client.get(HOST, "/").body();
-        deaf.set(true);
-        QuicPeer.Call download = client.get(HOST, "/large");
-        await().until(() -> lost.get() >= 10);
-
-        AtomicInteger answers = new AtomicInteger();
-        DatagramSocket moved = path.sender(newHost, () -> answers.incrementAndGet() > lostChallenges);
-        path.route(number -> moved);
-
-        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"127.0.0.1", "127.0.0.5"})
-    void anUploadContinuesIfAWindowUpdateWasSentToThePreviousAddress(String newHost) throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        AtomicBoolean deaf = new AtomicBoolean();
-        DatagramSocket old = path.sender("127.0.0.1", () -> !deaf.get());
-        path.route(number -> old);
-        QuicPeer.Call upload = client(path.address()).open("POST", HOST, "/digest");
-        byte[] body = BodyBytes.of(4, LARGE);
-        // The first update is sent when half of the window has been read.
-        int beforeUpdate = H2Limits.STREAM_WINDOW_BYTES / 2 - 2_000;
-        int afterUpdate = beforeUpdate + 4_000;
-        upload.send(Arrays.copyOf(body, beforeUpdate));
-        await().until(() -> counters().bytesIn() >= beforeUpdate);
-        deaf.set(true);
-        upload.send(Arrays.copyOfRange(body, beforeUpdate, afterUpdate));
-        await().until(() -> counters().bytesIn() >= afterUpdate);
+        awaitActive(0);
 
         DatagramSocket moved = path.sender(newHost, true);
         path.route(number -> moved);
-        upload.send(Arrays.copyOfRange(body, afterUpdate, LARGE));
 
-        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(body));
-    }
-
-    /** The client moves when retransmissions have become so rare that the connection looks finished between them. */
-    @ParameterizedTest
-    @CsvSource({"900", "2500"})
-    void aConnectionStaysOpenUntilTheResponsesLostAtThePreviousAddressAreSentAgain(long pauseMillis) throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        AtomicBoolean deaf = new AtomicBoolean();
-        BlockingQueue<Long> lossNanos = new LinkedBlockingQueue<>();
-        DatagramSocket old = path.sender("127.0.0.1", () -> !(deaf.get() && lossNanos.add(System.nanoTime())));
-        path.route(number -> old);
-        QuicPeer client = client(path.address());
-        String expected = client.get(HOST, "/").text();
-        deaf.set(true);
-        List<QuicPeer.Call> calls = new ArrayList<>();
-        for (int i = 0; i < 10; i++) {
-            long before = counters().bytesOut();
-            calls.add(client.get(HOST, "/"));
-            await().until(() -> counters().bytesOut() > before);
-        }
-        path.route(number -> null);
-        lossNanos.clear();
-        long previous;
-        long latest = System.nanoTime();
-        do {
-            previous = latest;
-            latest = lossNanos.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
-        } while (latest - previous < TimeUnit.MILLISECONDS.toNanos(pauseMillis));
-
-        DatagramSocket moved = path.sender("127.0.0.5", true);
-        path.route(number -> moved);
-        calls.add(client.get(HOST, "/"));
-
-        for (QuicPeer.Call call : calls) {
-            assertThat(call.text()).isEqualTo(expected);
-        }
-    }
-
-    /** A client that only acknowledges data has no reason to send again until it receives something. */
-    @Test
-    void aLostChallengeIsRepeatedWithinTheAllowanceOfOneAcknowledgement() throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        AtomicInteger received = new AtomicInteger();
-        DatagramSocket old = path.sender("127.0.0.1", () -> received.incrementAndGet() > 0);
-        AtomicInteger answers = new AtomicInteger();
-        DatagramSocket moved = path.sender("127.0.0.5", () -> answers.incrementAndGet() > 1);
-        AtomicBoolean hasMoved = new AtomicBoolean();
-        path.route(number -> {
-            if (hasMoved.get()) {
-                return answers.get() > 1 ? moved : null;
-            }
-            hasMoved.set(received.get() > 200 && path.lastOfClient().length < 56);
-            return hasMoved.get() ? moved : old;
-        });
-
-        QuicPeer.Call download = client(path.address()).get(HOST, "/large");
-
-        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
-        assertThat(hasMoved).isTrue();
-    }
-
-    /** What happens to the first datagrams on a new path. */
-    private enum Mishap {
-        LOST_CHALLENGE,
-        LOST_RESPONSE,
-        LATE_CHALLENGE
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        await().until(() -> !client.goAways().isEmpty());
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "LOST_CHALLENGE,false",
-        "LOST_CHALLENGE,true",
-        "LOST_RESPONSE,false",
-        "LOST_RESPONSE,true",
-        "LATE_CHALLENGE,false",
-        "LATE_CHALLENGE,true"
-    })
-    void aDownloadSurvivesAChangeOfAddress(Mishap mishap, boolean busy) throws Exception {
-        proxy.start(spec());
-        DatagramPath path = path();
-        AtomicBoolean hasMoved = new AtomicBoolean();
-        DatagramSocket old = path.sender("127.0.0.1", () -> !hasMoved.get());
-        path.route(number -> old);
-        QuicPeer client = client(path.address());
-        client.get(HOST, "/").body();
-        AtomicInteger answers = new AtomicInteger();
-        DatagramSocket moved = path.sender("127.0.0.5", () -> {
-            boolean challenge = answers.incrementAndGet() == 1;
-            if (challenge && mishap == Mishap.LATE_CHALLENGE) {
-                // The retransmission timer of a new path expires after one second.
-                new CompletableFuture<>()
-                        .completeOnTimeout(true, 1_500, TimeUnit.MILLISECONDS)
-                        .join();
-            }
-            return !challenge || mishap != Mishap.LOST_CHALLENGE;
-        });
-        AtomicBoolean losesResponse = new AtomicBoolean(mishap == Mishap.LOST_RESPONSE);
-        QuicPeer.Call earlier = client.get(HOST, busy ? "/large" : "/");
-        earlier.head();
-
-        hasMoved.set(true);
-        path.route(number -> answers.get() > 0 && losesResponse.getAndSet(false) ? null : moved);
-        QuicPeer.Call download = client.get(HOST, "/large");
-
-        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
-        assertThat(earlier.body()).isNotEmpty();
-        await("the new address is validated").until(() -> !client.goAways().isEmpty());
-    }
-
-    @Test
-    void aClientThatMovesToAnotherAddressFinishesItsRequestsAndHasToConnectAgain() throws Exception {
+    @ValueSource(strings = {"127.0.0.1", "127.0.0.5"})
+    void aClientThatMovesDuringARequestIsToldThatItsConnectionHasEnded(String newHost) throws Exception {
         proxy.start(spec());
         DatagramPath path = path();
         QuicPeer client = client(path.address());
         QuicPeer.Call upload = client.open("POST", HOST, "/digest");
         awaitActive(1);
 
-        DatagramSocket moved = path.sender("127.0.0.5", true);
+        DatagramSocket moved = path.sender(newHost, true);
         path.route(number -> moved);
-        upload.send(BodyBytes.of(4, LARGE));
+        upload.send(new byte[1]);
 
-        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(4, LARGE));
-        await().until(() -> !client.goAways().isEmpty());
+        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
+        assertThat(client.connection().isTimedOut()).isFalse();
+        awaitActive(0);
     }
 
     @Test

@@ -11,10 +11,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.function.IntFunction;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -215,6 +217,38 @@ final class ClientHelloReaderTest {
         assertThat(read(announced).state()).isEqualTo(State.TOO_LARGE);
         assertThat(read(wide).state()).isEqualTo(State.TOO_LARGE);
         assertThat(readInPieces(crumbs, 500).state()).isEqualTo(State.TOO_LARGE);
+    }
+
+    static List<Named<IntFunction<Hellos>>> lists() {
+        byte[] identity = Hellos.numbers(2, 0, 0, 0);
+        byte[] binder = {1, 0};
+        return List.of(
+                Named.of("authorities", count -> Hellos.hello().emptyAuthorities(count)),
+                Named.of("protocols", count -> Hellos.hello().extension(16, entries(count, binder))),
+                Named.of("key shares", count -> Hellos.hello().extension(51, entries(count, Hellos.numbers(29, 2, 0)))),
+                Named.of(
+                        "identities",
+                        count -> Hellos.hello()
+                                .extension(41, Hellos.join(entries(count, identity), entries(1, binder)))),
+                Named.of(
+                        "binders",
+                        count -> Hellos.hello()
+                                .extension(41, Hellos.join(entries(1, identity), entries(count, binder)))),
+                Named.of("cipher suites", count -> Hellos.hello().suites(new int[2 * count])),
+                Named.of(
+                        "certificate schemes", count -> Hellos.hello().extension(50, entries(2 * count, new byte[2]))));
+    }
+
+    private static byte[] entries(int count, byte[] entry) {
+        return Hellos.list(2, Hellos.repeat(count, entry));
+    }
+
+    @ParameterizedTest
+    @MethodSource("lists")
+    void aListIsLimitedHoweverTheHelloIsFragmented(IntFunction<Hellos> withEntries) {
+        assertThat(read(withEntries.apply(256).record()).state()).isEqualTo(State.COMPLETE);
+        assertThat(read(withEntries.apply(257).record()).state()).isEqualTo(State.MALFORMED);
+        assertThat(read(withEntries.apply(257).records(7)).state()).isEqualTo(State.MALFORMED);
     }
 
     static List<Arguments> otherBeginnings() {

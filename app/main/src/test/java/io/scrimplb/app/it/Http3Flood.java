@@ -9,7 +9,9 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.handler.codec.http3.DefaultHttp3DataFrame;
 import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
@@ -39,10 +41,7 @@ final class Http3Flood implements AutoCloseable {
     private static final int REFUSED_SECONDS = 2;
 
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
-    private final QuicSslContext tls = QuicSslContextBuilder.forClient()
-            .trustManager(InsecureTrustManagerFactory.INSTANCE)
-            .applicationProtocols("h3")
-            .build();
+    private final QuicSslContext tls;
     private final ByteBuf upload =
             Unpooled.unreleasableBuffer(Unpooled.wrappedBuffer(ByteBuffer.allocateDirect(256 << 10)));
     private final InetSocketAddress target;
@@ -51,6 +50,15 @@ final class Http3Flood implements AutoCloseable {
     private int senders;
 
     Http3Flood(int port, String host) {
+        this(port, host, 0);
+    }
+
+    /** @param extraBytes by how much each ClientHello is enlarged */
+    Http3Flood(int port, String host, int extraBytes) {
+        this.tls = QuicSslContextBuilder.forClient()
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .applicationProtocols(("h3" + ",x".repeat(extraBytes / 2)).split(","))
+                .build();
         this.target = new InetSocketAddress("127.0.0.1", port);
         this.host = host;
     }
@@ -105,6 +113,21 @@ final class Http3Flood implements AutoCloseable {
                     : stream.shutdownOutput();
         }
         return connected.isSuccess();
+    }
+
+    /** Keeps starting handshakes from one address. It proves the address if it is asked to, and ignores other answers. */
+    void unfinishedHandshakes(int perSecond) throws InterruptedException {
+        Channel udp = socket(true);
+        udp.pipeline().addFirst(new SimpleChannelInboundHandler<DatagramPacket>() {
+            @Override
+            protected void channelRead0(ChannelHandlerContext context, DatagramPacket packet) {
+                boolean retry = (packet.content().getByte(0) & 0xb0) == 0xb0;
+                if (retry) {
+                    context.fireChannelRead(packet.retain());
+                }
+            }
+        });
+        var unused = loop.scheduleAtFixedRate(() -> connect(udp), 0, 1_000 / perSecond, TimeUnit.MILLISECONDS);
     }
 
     /** Opens connections from one address, and resets all the streams that each of them allows. */

@@ -28,7 +28,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -174,8 +173,7 @@ class Http3IT {
         assertThat(withoutPassword.text()).doesNotContain("hello");
         assertThat(withoutPassword.log()).contains("[:status: 401]");
 
-        aClientKeepsItsConnectionAtAnotherPort();
-        aClientKeepsItsConnectionAtAnotherPort("--nat-rebinding");
+        anIdleClientIsAnsweredAfterItsNatChangedThePort();
 
         Scrimp doctor = rig.scrimp("doctor", "-c", balancer.file().toString()).run();
         assertThat(doctor.stdout()).anyMatch(line -> line.contains("UDP port " + port));
@@ -203,12 +201,9 @@ class Http3IT {
                 .isEqualTo(Http3Application.digest(body));
     }
 
-    private void aClientKeepsItsConnectionAtAnotherPort(String... how) throws Exception {
+    private void anIdleClientIsAnsweredAfterItsNatChangedThePort() throws Exception {
         // It sends its request only after the change.
-        Gtlsclient client = request(
-                "/hello",
-                Stream.concat(Stream.of("--change-local-addr=100ms", "--delay-stream=500ms"), Stream.of(how))
-                        .toArray(String[]::new));
+        Gtlsclient client = request("/hello", "--change-local-addr=100ms", "--delay-stream=500ms", "--nat-rebinding");
         assertThat(client.text()).as(client.log()).isEqualTo("hello stranger");
         assertThat(client.log()).contains("Local address is now");
     }
@@ -330,7 +325,7 @@ class Http3IT {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     @Tag(Part.PROGRAMS)
-    void replacementsAndAStopLoseNoRequest() throws Exception {
+    void replacementsEndOnlyLongRequestsAndAStopLosesNone() throws Exception {
         Site.Balancer balancer = start(own -> {});
         Scrimp running = balancer.process();
         Path note = Files.writeString(directory.resolve("note"), "note");
@@ -368,7 +363,9 @@ class Http3IT {
                                 "lb", "--replace", "-c", balancer.file().toString())
                         .start();
                 running.awaitLog("draining");
-                endStream(download);
+                assertThat(download.body()).hasSize(Http3Application.LARGE_BYTES);
+                assertThat(download.log()).contains("CONNECTION_CLOSE");
+                application.mayEnd.release();
                 assertThat(running.awaitExit()).isZero();
                 running = next;
             }
@@ -400,6 +397,30 @@ class Http3IT {
 
         assertThat(request("/hello").text()).isEqualTo("hello stranger");
         assertThat(balancer.process().stackTraceLines()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "8000"})
+    @Tag(Part.FLOODS)
+    void unfinishedHandshakesOfOneAddressKeepNoOtherClientOut(int extraHelloBytes) throws Exception {
+        Site.Balancer balancer = start(
+                own -> {}, Rig.operatorsJvm(MemoryMode.SHIPPED.prepare(rig).withHttp3()));
+        ResidentMemory memory =
+                rig.closing(new ResidentMemory(balancer.process().pid()));
+        int requests = 0;
+        int failures = 0;
+
+        try (Http3Flood flood = new Http3Flood(port, HOST, extraHelloBytes)) {
+            flood.unfinishedHandshakes(200);
+            for (long start = System.nanoTime(); Figures.since(start).toSeconds() < 15; requests++) {
+                failures += request("/hello", "--handshake-timeout=5s").text().equals("hello stranger") ? 0 : 1;
+            }
+        }
+
+        Figures.tell("unfinished QUIC handshakes", failures + " of " + requests + " failed; " + memory.peaks());
+        assertThat(failures).isLessThanOrEqualTo(requests / 100);
+        assertThat(memory.mostAnonymousKiB()).isLessThan(MemoryMode.SHIPPED.bytes >> 10);
+        assertThat(balancer.admin().get("/metrics").body()).containsPattern("crowded.out\"} [1-9]");
     }
 
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */

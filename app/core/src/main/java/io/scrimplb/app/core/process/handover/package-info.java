@@ -22,7 +22,7 @@
  *                                        released {}
  * starts, joins the cluster, and waits until it is ready and serves applications
  * ready {serves, to}
- *                                        stops reading UDP ports
+ *                                        drains HTTP/3 briefly; stops reading UDP ports
  *                                        goodbye {udp-ports}; sends the descriptors of UDP flows to "to";
  *                                        closes its sockets and drains
  * reads the UDP ports

@@ -1,0 +1,69 @@
+package io.scrimplb.proxy.h3;
+
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Limits the memory of an event loop's unfinished QUIC handshakes. The client that holds the most loses first. Only
+ * quiche decrypts a ClientHello, so each handshake is charged for the worst content of its bytes. Runs on that loop.
+ */
+final class UnfinishedHandshakes {
+    /**
+     * Handshakes may use a third of the loop's budget. This is below {@link QuicSocket#MAX_UTILIZATION}, so that they
+     * alone cannot keep new clients out.
+     */
+    private static final int BUDGET_DIVISOR = 3;
+
+    /** Handshake input between two checks. It can start seven handshakes. */
+    private static final int INTERVAL_BYTES = 8 * 1024;
+
+    private final Loop loop;
+    private int uncheckedBytes;
+
+    UnfinishedHandshakes(Loop loop) {
+        this.loop = loop;
+    }
+
+    /** Counts a handshake datagram that quiche has read. May close connections. */
+    void received(int bytes) {
+        uncheckedBytes += bytes;
+        if (uncheckedBytes >= INTERVAL_BYTES) {
+            uncheckedBytes = 0;
+            enforce();
+        }
+    }
+
+    private void enforce() {
+        Map<Long, List<H3ClientConnection>> byClient = new HashMap<>();
+        long excess = -loop.memory().budget().share(Area.HEAP) / BUDGET_DIVISOR;
+        for (H3ClientConnection connection : H3ClientConnection.allOn(loop)) {
+            connection.measureHandshake();
+            if (connection.isInHandshake()) {
+                byClient.computeIfAbsent(
+                                ClientAddresses.clientKey(connection.peer().inet()), client -> new ArrayList<>())
+                        .add(connection);
+                excess += connection.heapBytes();
+            }
+        }
+        while (excess > 0) {
+            List<H3ClientConnection> largest =
+                    Collections.max(byClient.values(), Comparator.comparingLong(UnfinishedHandshakes::heapBytes));
+            H3ClientConnection oldest =
+                    Collections.max(largest, Comparator.comparingLong(H3ClientConnection::idleNanos));
+            largest.remove(oldest);
+            excess -= oldest.heapBytes();
+            oldest.evict();
+        }
+    }
+
+    private static long heapBytes(List<H3ClientConnection> connections) {
+        return connections.stream().mapToLong(H3ClientConnection::heapBytes).sum();
+    }
+}
