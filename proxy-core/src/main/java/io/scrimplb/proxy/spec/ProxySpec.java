@@ -74,4 +74,9 @@ public record ProxySpec(
     public ProxySpec withRouting(List<RouteSpec> routes, List<UpstreamSpec> upstreams) {
         return new ProxySpec(revision, listeners, routes, upstreams, tls, limits, timeouts, trustedProxies, identity);
     }
+
+    /** Returns a copy with another revision number. */
+    public ProxySpec withRevision(long other) {
+        return new ProxySpec(other, listeners, routes, upstreams, tls, limits, timeouts, trustedProxies, identity);
+    }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.app.routing.registry.ClosedPath;
+import io.scrimplb.app.routing.registry.Guard;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Inquiry;
@@ -32,12 +32,12 @@ public final class PlacementAnswers implements MembershipEvents {
 
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
-    private final ClosedPathService closedPaths;
+    private final GuardTable guards;
     private final BiConsumer<String, Placement> answers;
 
     /** @param answers sends an answer to the member with the given ID; must not block */
-    public PlacementAnswers(ControlLoop control, ClosedPathService closedPaths, BiConsumer<String, Placement> answers) {
-        this.closedPaths = closedPaths;
+    public PlacementAnswers(ControlLoop control, GuardTable guards, BiConsumer<String, Placement> answers) {
+        this.guards = guards;
         this.control = control;
         this.answers = answers;
     }
@@ -72,15 +72,14 @@ public final class PlacementAnswers implements MembershipEvents {
      * success too early.
      */
     private void release(Registry registry, Member member, Inquiry inquiry) {
-        Optional<List<ClosedPath>> removals = registry.removals(member, inquiry.subject());
+        Optional<List<Guard>> removals = registry.removals(member, inquiry.subject());
         if (removals.isEmpty()) {
             waiting.remove(member.id());
             return;
         }
         CompletableFuture<List<String>> notes = removals.get().isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
-                : closedPaths
-                        .remove(removals.get())
+                : guards.put(removals.get())
                         .thenApply(stored -> stored.missing().isEmpty() ? List.of() : List.of(stored.message()));
         var unused = notes.whenComplete((lines, failure) -> {
             waiting.remove(member.id());

@@ -107,22 +107,6 @@ public final class SavedBackends {
     }
 
     /**
-     * Returns all backends saved by a previous run, regardless of age. Older releases saved the load balancer's own
-     * applications as if they were another backend, so the result may include such an entry.
-     */
-    public List<SavedBackend> readAll() {
-        return file.read(text -> {
-                    List<SavedBackend> all = new ArrayList<>();
-                    Document document = BINDING.fromText(text, Document.class);
-                    for (Entry entry : document.backends()) {
-                        toBackend(entry, document.written()).ifPresent(all::add);
-                    }
-                    return cluster.isSameCluster(document.cluster()) ? all : List.<SavedBackend>of();
-                })
-                .orElse(List.of());
-    }
-
-    /**
      * Returns a codec for sending a list of backends to other load balancers. The codec uses the file format. Decoding
      * adjusts timestamps for the difference between the sender's clock and ours.
      */

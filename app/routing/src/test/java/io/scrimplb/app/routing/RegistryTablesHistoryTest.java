@@ -4,10 +4,10 @@ import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.TableSimulation;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.RegistryAccess;
-import io.scrimplb.app.routing.registry.ClosedPath;
+import io.scrimplb.app.routing.registry.Guard;
 import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.app.routing.registry.Rivals;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.routing.rollout.RolloutAction;
@@ -17,7 +17,6 @@ import io.scrimplb.app.routing.rollout.service.RolloutService;
 import io.scrimplb.app.routing.rollout.service.SavedRollouts;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -48,10 +47,10 @@ final class RegistryTablesHistoryTest {
     }
 
     @Test
-    void closedPathsSurviveFaults() {
+    void guardsSurviveFaults() {
         TableSimulation.of((process, context) -> {
                     Registry registry = new TestCluster().registry;
-                    var service = new ClosedPathService(
+                    var service = new GuardTable(
                             control(process, registry),
                             registry,
                             process.peers,
@@ -60,21 +59,20 @@ final class RegistryTablesHistoryTest {
                             process.worker());
                     service.open(context);
                     return new TableSimulation.Replica(
-                            number -> service.remove(
-                                    List.of(closedPath("app" + number, number), closedPath("contested", number))),
-                            number -> registry.closedPaths().contains(closedPath("app" + number, number)),
-                            registry::closedPaths);
+                            number -> service.put(List.of(guard("app" + number, number), guard("contested", number))),
+                            number -> registry.spec().routes().stream()
+                                    .anyMatch(route -> route.host().equals("app" + number + ".test")),
+                            () -> registry.spec().routes());
                 })
                 .run();
     }
 
-    /** Odd numbers close a path, and even numbers reopen it. */
-    private static ClosedPath closedPath(String name, int number) {
-        var place =
-                new ClosedPath.Place(ApplicationProtocol.HTTP, null, List.of(name + ".test"), List.of("/admin"), false);
-        boolean removed = number % 2 == 0;
-        return new ClosedPath(
-                name, Claims.UNLIMITED, removed ? List.of() : List.of(place), number, removed, Rivals.NONE);
+    /** Odd numbers close the contested path, and even numbers reopen it. */
+    private static Guard guard(String name, int number) {
+        var route = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, name + ".test", "/admin");
+        var protection = new Guard.Protection(Guard.Layer.DEFINITION, "hash", "source", number);
+        boolean removed = name.equals("contested") && number % 2 == 0;
+        return new Guard(route, name, removed ? List.of() : List.of(protection), removed, number);
     }
 
     @Test

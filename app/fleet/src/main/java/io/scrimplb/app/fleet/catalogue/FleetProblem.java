@@ -76,12 +76,6 @@ public enum FleetProblem implements ProblemCode {
             "{application} has more than {limit} versions. The extra versions get no requests from"
                     + " the parent load balancers.",
             "Stop the versions that are no longer needed.")),
-    BRANCH_PORTS_DIFFER(warning(
-            "parents",
-            "{machine} cannot announce everything to its parents",
-            "{application} has several listen ports, but the parent load balancers can use only one."
-                    + " They serve only the routes on port {port}.",
-            "Give all backends of the application the same listen-port.")),
     BRANCH_PATHS_DIFFER(warning(
             "parents",
             "{machine} cannot announce everything to its parents",

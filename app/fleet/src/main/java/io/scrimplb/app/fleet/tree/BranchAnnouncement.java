@@ -3,7 +3,6 @@ package io.scrimplb.app.fleet.tree;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -11,6 +10,7 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.filter.ChildRewrites;
@@ -139,6 +139,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             if (needsClientCertificate(application)) {
                 problems.add(FleetProblem.BRANCH_CLIENT_CA.of(application.name()));
             }
+            int before = applications.size();
             for (ExportedUpstream.Version version :
                     application.versions().stream().limit(Branch.MAX_VERSIONS).toList()) {
                 Integer port = ports.get(new ParentPorts.Key(application.name(), version.text()));
@@ -150,39 +151,27 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                                     announced(application, version, routes.get(), port, branch, content)));
                 }
             }
+            if (applications.size() == before && routes.isPresent()) {
+                applications.add(withoutEndpoint(application, routes.get(), path));
+            }
         }
         return new BranchAnnouncement(applications, problems);
     }
 
-    /**
-     * Returns placeholder applications that tell the parent load balancers which routes to block.
-     *
-     * <p>For example, when a password-protected {@code /admin} disappears, its requests must not fall through to a
-     * public {@code /}. The parents cannot tell on their own which routes were protected.
-     */
-    static List<Application> closed(Member self, List<ClosedPath> entries) {
-        List<Application> closed = new ArrayList<>();
-        for (ClosedPath entry : entries) {
-            Branch branch = new Branch(
-                    List.of(Branch.nameOf(self)),
-                    1,
-                    0,
-                    Branch.State.STOPPED,
-                    !entry.rights().unlimited());
-            for (ClosedPath.Place place : entry.places()) {
-                if (!place.canFallThrough()) {
-                    continue;
-                }
-                closed.add(Application.named(entry.name())
-                        .withProtocol(place.protocol())
-                        .withDomains(place.domains())
-                        .withPaths(place.paths())
-                        .withListenPort(place.listenPort())
-                        .withBranch(branch)
-                        .closed(closed.size()));
-            }
-        }
-        return closed;
+    /** Marks the placeholders of closed routes as coming from this load balancer. */
+    static List<Application> closed(Member self, List<Application> placeholders) {
+        Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, false, "");
+        return placeholders.stream()
+                .map(placeholder -> placeholder.withBranch(branch))
+                .toList();
+    }
+
+    /** Announces an application that is down or drained. It keeps its routes at the parents, as it does here. */
+    private static Application withoutEndpoint(ExportedUpstream application, Routes routes, List<String> path) {
+        var none = new ExportedUpstream.Version("", List.of(), null, List.of());
+        var branch = new Branch(path, 1, 0, Branch.State.STOPPED, application.limited(), application.accessHash());
+        return announced(application, none, routes, Application.NO_PORT, branch, null)
+                .at(Application.NO_PORT, NamedEndpoint.of("[down]", null));
     }
 
     /**
@@ -274,7 +263,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             List<String> path,
             Map<EndpointName, Fitness> unfit) {
         if (version.endpoints().isEmpty()) {
-            return Optional.of(new Branch(path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.limited()));
+            return Optional.of(new Branch(
+                    path, 1, RESPONDER_WEIGHT, Branch.State.FIT, application.limited(), application.accessHash()));
         }
         Map<Fitness, List<ExportedUpstream.Endpoint>> byFitness = version.endpoints().stream()
                 .collect(Collectors.groupingBy(endpoint -> unfit.getOrDefault(
@@ -296,7 +286,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 (int) Math.min(endpoints, Branch.MAX_ENDPOINTS),
                 (int) Math.min(weight, Branch.MAX_WEIGHT),
                 best.state,
-                application.limited()));
+                application.limited(),
+                application.accessHash()));
     }
 
     /** The routes formed by all combinations of the given domains and paths. */
@@ -309,9 +300,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
      * cannot be announced together. In such cases, only the largest group of compatible routes is kept.
      */
     private static Optional<Routes> routes(ExportedUpstream application, List<Problem> problems) {
-        if (application.onOtherPorts()) {
-            problems.add(FleetProblem.BRANCH_PORTS_DIFFER.of(application.name(), application.port()));
-        }
+
         if (application.protocol().takesWholePort()) {
             return Optional.of(new Routes(List.of(), List.of("/")));
         }
@@ -354,6 +343,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                 .withVersion(version.text().isEmpty() ? null : version.text())
                 .withWeight(Math.min(branch.weight(), MAX_PLAIN_WEIGHT))
                 .withOptions(options(application, version, content))
+                .withOrigin(application.origin())
                 .withBranch(branch);
     }
 

@@ -16,7 +16,6 @@ import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
-import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
@@ -133,10 +132,7 @@ public final class Parents implements Feature {
      * @param known the number of registered applications, including those that are not being served
      */
     private record Served(
-            List<ExportedUpstream> applications,
-            Map<ParentPorts.Key, Integer> ports,
-            int known,
-            List<ClosedPath> closed) {}
+            List<ExportedUpstream> applications, Map<ParentPorts.Key, Integer> ports, List<Application> closed) {}
 
     /** The inputs from which an announcement is computed. */
     private record Inputs(
@@ -240,7 +236,7 @@ public final class Parents implements Feature {
             found = proxy.apply(table.extend(spec, applications, fallback, Instant.now()));
         } while (table.giveUpBusy(found, Instant.now()) && ++tries < BIND_TRIES);
         inForce = spec;
-        served = new Served(applications, table.ports(), registry.applicationCount(), registry.closedPaths());
+        served = new Served(applications, table.ports(), registry.plan().closed());
         return found;
     }
 
@@ -252,7 +248,7 @@ public final class Parents implements Feature {
         Served before = served;
         if (before != null
                 && !(registry.plan().served().equals(before.applications())
-                        && registry.closedPaths().equals(before.closed()))) {
+                        && registry.plan().closed().equals(before.closed()))) {
             apply(inForce);
         }
     }
@@ -281,14 +277,8 @@ public final class Parents implements Feature {
         List<Application> all = new ArrayList<>(next.applications());
         all.addAll(BranchAnnouncement.closed(self, now.closed()));
         if (announced == null || !all.equals(current.applications())) {
-            // Applications that are down or drained are not announced. The 'complete' flag tells the parents whether
-            // the list covers every application registered here.
-            boolean complete = next.applications().stream()
-                            .map(Application::name)
-                            .distinct()
-                            .count()
-                    == now.known();
-            current = new Announcement(current.revision() + 1, address, all, false, config.tunnel(), complete);
+
+            current = new Announcement(current.revision() + 1, address, all, false, config.tunnel());
             parents.announce(current);
         }
         announced = inputs;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.application;
 
+import java.util.Comparator;
+
 /**
  * A route through which clients reach an application. Immutable. The constructor clears irrelevant fields, such as the
  * path of a TCP route, so that equivalent routes are equal.
@@ -11,6 +13,12 @@ package io.scrimplb.app.model.application;
 public record Route(Kind kind, int port, String host, String path) {
     /** The placeholder that a backend uses if it lets the load balancers choose the port. */
     public static final int UNKNOWN_PORT = -1;
+
+    /** Sorts by port, host and path. */
+    public static final Comparator<Route> ORDER = Comparator.comparingInt(Route::port)
+            .thenComparing(Route::host)
+            .thenComparing(Route::path)
+            .thenComparing(Route::kind);
 
     /** The kind of traffic that a route forwards. */
     public enum Kind {
@@ -37,6 +45,10 @@ public record Route(Kind kind, int port, String host, String path) {
     /** Returns the route that matches all traffic on a TCP or UDP port. */
     public static Route wholePort(int port, boolean udp) {
         return new Route(udp ? Kind.UDP : Kind.TCP, port, "", "");
+    }
+
+    public Route withPort(int other) {
+        return new Route(kind, other, host, path);
     }
 
     /**

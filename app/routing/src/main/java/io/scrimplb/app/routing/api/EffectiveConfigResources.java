@@ -167,7 +167,7 @@ public final class EffectiveConfigResources {
                     404, "there is currently no application with this name; /api/v1/status lists the applications");
         }
         SharedConfig decided = shared.get();
-        RegistryStatus.OwnSettings own = now.ownSettings().get(name);
+        var own = now.definitions().get(name);
         List<EffectiveValue> values = new ArrayList<>(loaded.get()
                 .config()
                 .loadBalancer()
@@ -175,8 +175,10 @@ public final class EffectiveConfigResources {
                 .with(decided)
                 .values(
                         name,
-                        own == null ? null : own.text(),
-                        own == null ? ValueOrigin.DEFAULT : offeredBy(own.member(), name, decided)));
+                        own == null ? null : own.application().options().settings(),
+                        own == null
+                                ? ValueOrigin.DEFAULT
+                                : offeredBy(own.source().handle(), name, decided)));
         loaded.get().addInheritedTimeouts(values);
         maintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {

@@ -124,9 +124,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         this.local = local;
         this.staticBackends = new StaticBackends(
                 InetAddress::getAllByName,
-                applications -> applicationsApplied = control.staticApplications(
-                                applications, problems().isEmpty())
-                        .thenApply(status -> true));
+                applications -> applicationsApplied =
+                        control.staticApplications(applications).thenApply(status -> true));
     }
 
     @Override

@@ -38,10 +38,9 @@ import io.scrimplb.app.core.store.embedded.EmbeddedStore;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.AwayBackends;
-import io.scrimplb.app.routing.ClosedPathService;
+import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
-import io.scrimplb.app.routing.SavedClaims;
 import io.scrimplb.app.routing.api.AnnouncementResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.ExplainResource;
@@ -174,10 +173,10 @@ public final class BalancerCore {
 
         // ---- Routing
         this.registry = new Registry(
+                identity.name(),
                 ConfigMapper.of(settings, settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
                 clock,
-                certificates.material(),
-                heapBytes);
+                certificates.material());
         var savedBackends = new SavedBackends(files, mark, clock);
         this.conditions = new MemberConditions(proxy.members(), cluster::progress);
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
@@ -242,9 +241,9 @@ public final class BalancerCore {
                 new SavedRollouts(files, mark),
                 Worker.named("rollouts"));
         var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
-        var closed = new ClosedPathService(control, registry, peers, roster, files, Worker.named("closed-paths"));
+        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
         var answers = new PlacementAnswers(
-                control, closed, (member, placement) -> cluster.joined().answer(member, placement));
+                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
         this.routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
         var delivery = new CertificateDelivery(control, this::certificatesNotReady);
         certificates.listen(delivery::deliver);
@@ -264,10 +263,9 @@ public final class BalancerCore {
         opening.last(
                 conditions,
                 healthChecks,
-                new SavedClaims(registry, files),
                 leases,
                 away,
-                closed,
+                guards,
                 rollouts,
                 placements,
                 routing,
@@ -281,7 +279,7 @@ public final class BalancerCore {
 
         // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
         starting.last(admin, cluster, Features.OTHERS);
-        starting.last(Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)));
+
         // Routing opens the client ports, so it must wait until the other features have loaded their state.
         starting.last(routing, Feature.onStart(cluster::publish), readiness);
 

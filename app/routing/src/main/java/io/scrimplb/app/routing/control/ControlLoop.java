@@ -9,6 +9,7 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.app.routing.registry.Source;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
@@ -55,9 +56,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
      *     positive
      */
     public record Timing(Duration swapInterval, Duration retryInterval) {
-        /** Returns the default timing: at least 20 ms between updates of the proxy, and 5 s between retries. */
+        /** Returns the default timing: at least 100 ms between updates of the proxy, and 5 s between retries. */
         public static Timing defaults() {
-            return new Timing(Duration.ofMillis(20), Duration.ofSeconds(5));
+            return new Timing(Duration.ofMillis(100), Duration.ofSeconds(5));
         }
     }
 
@@ -145,7 +146,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.policy(policy);
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
-        registry.restoreLeased(leased);
+        leased.forEach(registry::leased);
         // Register this machine's applications before the proxy starts serving. Otherwise, the first requests to a
         // protected application get a 503, as if the application were down.
         var unused = ownAtStart.test(registry);
@@ -169,17 +170,15 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
-        // receivedAt() uses the send and receive times to correct for the sender's clock offset. This announcement is
-        // local, so pass the same time for both.
-        long now = clock.millis();
-        Announcement received = announcement.receivedAt(now, now);
+
         if (started.get()) {
             // Queue our announcement behind those already received from backends. When an application moves from here
             // to a backend, we must add the new endpoint before removing ours.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
-            mailbox.announced(self, received, Registry.OWN);
+            mailbox.announced(self, announcement, Source.OWN);
         } else {
-            Predicate<Registry> own = known -> known.self(self, ports) | known.announced(self, received, Registry.OWN);
+            Predicate<Registry> own =
+                    known -> known.self(self, ports) | known.announced(self, announcement, Source.OWN);
             ownAtStart = own;
             // start() may be running on another thread and miss the assignment above. Queue the announcement too, so
             // that it is still applied before we accept clients.
@@ -201,13 +200,13 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     }
 
     /**
-     * Replaces the static applications after a reload; see {@link Registry#staticApplications(List, boolean)}.
+     * Replaces the static applications after a reload; see {@link Registry#staticApplications}.
      *
      * @return a future that completes when the change has taken effect; see {@link #change}
      */
-    public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications, boolean complete) {
+    public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications) {
         List<StaticBackend> copy = List.copyOf(applications);
-        return change(known -> known.staticApplications(copy, complete));
+        return change(known -> known.staticApplications(copy));
     }
 
     /**

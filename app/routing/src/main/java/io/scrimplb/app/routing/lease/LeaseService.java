@@ -258,7 +258,7 @@ public final class LeaseService implements Feature {
 
         @Override
         public void ended(String id, boolean deleted) {
-            apply(id, registry -> registry.leaseEnded(id, deleted));
+            apply(id, registry -> registry.leaseEnded(id));
         }
 
         private void apply(String id, Predicate<Registry> change) {

@@ -14,7 +14,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -23,31 +22,25 @@ import java.util.stream.Stream;
 /**
  * Resolves the login service of each {@code auth} filter, and decides which credentials to remove from each
  * application's requests. A backend that is limited to domains or ports gets no session or password of a login service,
- * because these also open other domains and the console. Create a new instance for each proxy configuration.
+ * because these also open other domains and the console.
  */
 final class AuthBinding {
 
     private final List<LoginConfig> logins;
-    private final AssignedRoutes routes;
-    private final Map<String, RegisteredApplication> applications;
+    private final MergedApplication application;
+    private final Set<String> hosts;
+    private final Findings findings;
 
-    private final ProblemFinder problems;
-
-    AuthBinding(
-            RegistryPolicy policy,
-            AssignedRoutes routes,
-            Map<String, RegisteredApplication> applications,
-            ProblemFinder problems) {
-        this.routes = routes;
-        this.logins = policy.forwarding().logins();
-        this.applications = applications;
-
-        this.problems = problems;
+    /** @param hosts the hosts on which the application has routes */
+    AuthBinding(List<LoginConfig> logins, MergedApplication application, Set<String> hosts, Findings findings) {
+        this.logins = logins;
+        this.application = application;
+        this.hosts = hosts;
+        this.findings = findings;
     }
 
-    void bind(List<UpstreamSpec> upstreams) {
-        upstreams.replaceAll(this::withServices);
-        upstreams.replaceAll(this::guarded);
+    UpstreamSpec bind(UpstreamSpec upstream) {
+        return guarded(withServices(upstream));
     }
 
     private UpstreamSpec withServices(UpstreamSpec upstream) {
@@ -81,7 +74,7 @@ final class AuthBinding {
     }
 
     private Optional<LoginConfig> usableLogin(String name, FilterSpec filter, AuthSpec auth) {
-        List<String> affected = AuthSpec.hostsOf(filter, hosts(name));
+        List<String> affected = AuthSpec.hostsOf(filter, hosts);
         Optional<LoginMisfit> misfit = LoginMisfit.of(auth, login(auth));
         if (misfit.isPresent()) {
             report(name, affected, misfit.get());
@@ -95,11 +88,13 @@ final class AuthBinding {
     /** Reports that an application's login service does not work for the given hosts, if there are any. */
     private void report(String name, List<String> affected, LoginMisfit misfit) {
         if (!affected.isEmpty()) {
-            problems.addForSettings(RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
-                    name,
-                    misfit.fault(),
-                    OfferValidator.listed(affected.stream().sorted().toList()),
-                    misfit.remedy()));
+            findings.add(
+                    application,
+                    RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
+                            name,
+                            misfit.fault(),
+                            Findings.listed(affected.stream().sorted().toList()),
+                            misfit.remedy()));
         }
     }
 
@@ -111,16 +106,14 @@ final class AuthBinding {
 
     private UpstreamSpec guarded(UpstreamSpec upstream) {
         if (upstream.connection().protocol() == EndpointProtocol.RAW) {
-            List<String> domains = application(upstream.name()).decisiveOffer().stream()
-                    .flatMap(offer -> offer.routes().hosts().stream())
-                    .toList();
-            if (AuthSpec.protects(upstream.filters(), domains)) {
-                problems.addForSettings(RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
+
+            if (AuthSpec.protects(upstream.filters(), hosts)) {
+                findings.add(application, RegistryProblem.AUTH_NEEDS_HTTP.about(upstream.name()));
             }
             return upstream;
         }
         String name = upstream.name();
-        boolean limited = isLimited(name);
+        boolean limited = application.isLimited();
         List<AuthSpec> rules = rules(upstream.filters()).toList();
         List<LoginConfig> used = rules.stream()
                 .flatMap(auth -> auth.service().stream())
@@ -129,7 +122,7 @@ final class AuthBinding {
         Set<String> headers = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         Set<String> cookies = new TreeSet<>();
         for (LoginConfig login : logins) {
-            if (overlap(login.domains(), hosts(name)) || used.contains(login)) {
+            if (overlap(login.domains(), hosts) || used.contains(login)) {
                 headers.addAll(login.credentialHeaders());
             }
             if (login.kind() instanceof LoginConfig.Oidc) {
@@ -145,7 +138,7 @@ final class AuthBinding {
         List<FilterSpec> filters = new ArrayList<>(upstream.filters());
         filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), hidesPassword, used));
         if (limited && filters.stream().anyMatch(filter -> probes(filter, cookies, hidesPassword))) {
-            problems.addForSettings(RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
+            findings.add(application, RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
             filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), Optional.empty()));
         }
         return upstream.withOnly(filters);
@@ -169,11 +162,6 @@ final class AuthBinding {
                                                 && value.matches("basic +[^ *].*")));
     }
 
-    private boolean isLimited(String name) {
-        return application(name).offersInUse().stream()
-                .anyMatch(offer -> !offer.rights().allowsAllRoutes());
-    }
-
     private static Stream<AuthSpec> rules(List<FilterSpec> filters) {
         return filters.stream()
                 .map(FilterSpec::unconditional)
@@ -187,13 +175,5 @@ final class AuthBinding {
 
     private static boolean overlap(String one, String other) {
         return Claims.covers(one, other) || Claims.covers(other, one);
-    }
-
-    private Set<String> hosts(String name) {
-        return routes.of(name).hosts();
-    }
-
-    private RegisteredApplication application(String name) {
-        return Objects.requireNonNull(applications.get(name));
     }
 }

@@ -47,10 +47,6 @@ public record ClaimPolicy(
         return defaults.of(application, null, refusal -> {});
     }
 
-    ClaimPolicy with(ApplicationDefaults other) {
-        return new ClaimPolicy(allowedListenPorts, allowedDomains, defaultListenPort, other, tls, consoleDomain);
-    }
-
     /** Returns whether the console is served at its domain, which requires HTTPS. */
     boolean servesConsole() {
         return consoleDomain.isPresent() && tls.on() && tls.terminates(defaultListenPort);

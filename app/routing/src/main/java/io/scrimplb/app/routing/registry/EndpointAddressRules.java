@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -101,15 +100,13 @@ record EndpointAddressRules(
     }
 
     /**
-     * The result of checking an application's address. Both components are null if the application has no port to
-     * check.
+     * The result of checking an application's address.
      *
      * @param address the address to connect to, or null if it was refused
      * @param refusal why the address was refused, or null
      */
     record Verdict(
             @Nullable InetSocketAddress address, @Nullable Problem refusal) {
-        static final Verdict NO_PORT = new Verdict(null, null);
 
         static Verdict refused(Problem why) {
             return new Verdict(null, why);
@@ -120,15 +117,13 @@ record EndpointAddressRules(
      * Determines an announced application's address, and checks that the backend is allowed to use that address. Most
      * applications share their backend's IP address, but a container can have its own.
      */
-    Verdict check(
-            @Nullable InetAddress memberAddress,
-            Announcement announcement,
-            Application application,
-            MemberFacts facts) {
+    Verdict check(Source source, Application application) {
+        InetAddress memberAddress = source.address();
+        MemberFacts facts = source.facts();
         NamedEndpoint endpoint = application.endpoint();
         int port = application.applicationPort();
         if (endpoint == null || endpoint.host() == null) {
-            return check(memberAddress, announcement.advertiseAddress(), application, facts);
+            return check(memberAddress, source.advertised(), application, facts);
         }
         InetAddress seen = facts.address().orElse(null);
         InetAddress host = IpLiteral.parse(endpoint.host()).orElse(null);
@@ -136,7 +131,7 @@ record EndpointAddressRules(
         // balancer, not by the member.
         if (host != null
                 && TunnelAddress.is(host)
-                && (announcement.tunnel() != TunnelMode.OFF
+                && (source.tunnel() != TunnelMode.OFF
                         || TunnelAddress.backendOf(host).equals(seen))) {
             return new Verdict(new InetSocketAddress(host, port), null);
         }

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param port the port on which this load balancer listens for the application
  * @param askedPort the listen port that the application requested, or null for the default
  * @param routes maps each host to its path prefixes; empty for TCP and UDP
- * @param onOtherPorts whether the members that announce the application disagree about its listen port
  * @param limited whether a source that is limited to domains or ports serves the application
+ * @param origin the time of the definition and override, for the parents' order and guards
+ * @param accessHash see {@link Branch#accessHash}
  * @param versions the active versions, followed by the standby versions. Rolled-back versions are omitted
  */
 public record ExportedUpstream(
@@ -25,8 +27,9 @@ public record ExportedUpstream(
         int port,
         @Nullable Integer askedPort,
         Map<String, Set<String>> routes,
-        boolean onOtherPorts,
         boolean limited,
+        Origin origin,
+        String accessHash,
         List<Version> versions) {
 
     public String name() {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Route;
 import java.util.OptionalInt;
 import java.util.Set;
 
@@ -44,5 +45,9 @@ public record ListenerTlsPolicy(
     /** Returns whether an HTTP listener on this port terminates TLS. */
     boolean terminates(int port) {
         return (on || port == HTTPS_PORT) && !plainPorts.contains(port) && !redirects(port);
+    }
+
+    String url(Route route) {
+        return route.url(terminates(route.port()));
     }
 }

@@ -47,21 +47,19 @@ public final class LocalUpstream {
         ApplicationSettings settings = own == null
                 ? ApplicationDefaults.BUILT_IN.settings()
                 : ApplicationDefaults.BUILT_IN.with(own, fault -> {}).orElse(ApplicationDefaults.BUILT_IN.settings());
-        Optional<String> domain = application.domains().stream()
-                .filter(host -> !host.startsWith("*") && !host.startsWith("["))
-                .findFirst();
+        Optional<String> domain = Upstreams.exactDomain(application.domains());
         // Guess the site's public port and scheme for the health check, since only the load balancers know them. A
         // wrong guess is harmless, because the backend ignores a check that has never passed.
         int port = Objects.requireNonNullElse(application.listenPort(), HTTPS_PORT);
-        SiteSpec site = new SiteSpec(ApplicationPlanner.checkedHost(application.domains()), port, port == HTTPS_PORT);
+        SiteSpec site = new SiteSpec(Upstreams.checkedHost(application.domains()), port, port == HTTPS_PORT);
         try {
             return Optional.of(new UpstreamSpec(
                             application.identity(),
                             BalancePolicy.ROUND_ROBIN,
-                            List.of(new EndpointSpec(address, OfferValidator.content(application.options()))),
+                            List.of(new EndpointSpec(address, Upstreams.content(application.options()))),
                             ConnectionTerms.of(application.options())
                                     .toSpec(application.protocol(), domain, settings.filters()))
-                    .with(ApplicationPlanner.health(settings.health(), application.protocol())
+                    .with(Upstreams.health(settings.health(), application.protocol())
                             .with(site))
                     .with(settings.filters().stream()
                             .filter(filter -> filter.unconditional() instanceof HeadersSpec

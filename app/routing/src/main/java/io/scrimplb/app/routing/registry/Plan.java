@@ -1,278 +1,299 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The output of the {@link Planner}: the proxy's desired state, plus status and problem reports. A plan also records
- * its inputs and who owns each route, because the next plan builds on this information. Immutable and thread-safe.
- */
+/** The result of the {@link Planner}: the proxy's spec, the status, the problems and the changes to the guards. Immutable. */
 public final class Plan {
-    private final Sources sources;
-    private final PlanPolicy policy;
-    private final Moment time;
-    private final ApplicationTable applications;
-    private final AssignedRoutes routes;
-    private final OperatorDecisions decisions;
-    private final ApplicationPlanner applicationPlanner;
-    private final List<ApplicationPlanner.Planned> planned;
-    private final CertificateQuota certificateQuota;
+
+    /** Heap for an application with its counters and history, for an endpoint, and for a route. Measured and rounded up. */
+    private static final long APPLICATION_BYTES = 7_500;
+
+    private static final long ENDPOINT_BYTES = 10_000;
+    private static final long ROUTE_BYTES = 900;
+
+    private final PlanSettings settings;
+    private final Admission admission;
+    private final SortedMap<String, MergedApplication> applications;
+    private final RouteAssignment routes;
+    private final List<Guard> guardChanges;
+    private final Findings findings;
+    private final Listeners listeners;
+    private final Upstreams upstreams;
     private final ProxySpec spec;
-    private final Map<String, Claims> certificateHosts;
-    private final List<RouteSpec> localHttps;
-    private final Map<String, Set<Problem>> refusals;
-    private final RegistryStatus status;
-    private final Optional<Uptime> deadline;
+    private final List<ApplicationStatus> statuses;
+    private final List<Problem> problems;
+
+    Plan(PlanSettings settings, Planner.Decisions decisions, List<Guard> guardChanges, Instant now) {
+        this.settings = settings;
+        this.admission = decisions.admission();
+        this.applications = decisions.applications();
+        this.routes = decisions.routes();
+        this.guardChanges = List.copyOf(guardChanges);
+        this.findings = decisions.findings();
+        listeners = new Listeners(settings, routes, findings);
+        upstreams = new Upstreams(settings, listeners, findings, now);
+
+        List<UpstreamSpec> specs = new ArrayList<>();
+        for (MergedApplication application : applications.values()) {
+            if (!routes.routesOf(application.name()).isEmpty()) {
+                var logins = new AuthBinding(
+                        settings.policy().forwarding().logins(),
+                        application,
+                        routes.hostsOf(application.name()),
+                        findings);
+                specs.add(logins.bind(upstreams.build(application)));
+            }
+        }
+        spec = listeners.toSpec(specs);
+        statuses = describeApplications();
+        problems = findings.all();
+    }
+
+    /** Returns what the proxy should do. The revision is 0. */
+    public ProxySpec spec() {
+        return spec;
+    }
+
+    /** Returns the guards that this plan sets, changes or ends. The caller must save and replicate them. */
+    public List<Guard> guardChanges() {
+        return guardChanges;
+    }
+
+    /** Returns the problems, sorted by subject and without a date. */
+    public List<Problem> problems() {
+        return problems;
+    }
+
+    /** Returns one line for each problem that concerns the source with the given handle. */
+    public List<String> reportFor(String handle) {
+        return findings.of(handle).stream()
+                .map(problem -> problem.object() + ": " + problem.details())
+                .toList();
+    }
+
+    /** Returns the status of all applications, sorted by name. */
+    public List<ApplicationStatus> applications() {
+        return statuses;
+    }
 
     /**
-     * The upstreams to announce to parent load balancers. Computed lazily, because a load balancer without parents
-     * never needs them.
+     * Returns the hosts that need a certificate, each with the rights of its source. They can be wildcards, but never
+     * {@code *}.
      */
-    private volatile @Nullable List<ExportedUpstream> served;
-
-    /**
-     * @param applications the registered applications. The caller must not modify the table afterwards
-     * @param previous the previous plan, whose unchanged parts are reused; null for the first plan
-     */
-    Plan(Sources sources, PlanPolicy policy, ApplicationTable applications, @Nullable Plan previous, Moment now) {
-
-        this.sources = sources;
-        this.policy = policy;
-        this.time = now;
-        this.applications = applications;
-        Map<String, RegisteredApplication> byName = applications.applications();
-        ProblemFinder finder = new ProblemFinder(sources, byName, now.wall());
-        applications.refusals().forEach((source, reasons) -> reasons.forEach(reason -> finder.add(reason, source)));
-        finder.findMissingBackends(applications);
-
-        routes = AssignedRoutes.assign(applications, policy, previous == null ? null : previous.routes);
-        decisions = OperatorDecisions.of(policy.operator().shared(), sources, now.wall());
-        SpecDerivation derivation = new SpecDerivation(policy.operator(), routes, applications, finder);
-        // A tenant can cause the root to be created, but must not thereby expose the operator's names on another port.
-        localHttps =
-                policy.material().localRootPublished() ? derivation.addLocalHttps(applications.claims()) : List.of();
-        applicationPlanner = new ApplicationPlanner(sources, policy, decisions, derivation.listeners(), now);
-        List<ApplicationPlanner.Planned> memo = previous == null
-                ? List.of()
-                : applicationPlanner.reusable(previous.applicationPlanner, previous.planned);
-        planned = applicationPlanner.planAll(applications, routes, memo);
-        ProxySpec derived = derivation.derive(upstreams(), policy.material());
-        spec = previous == null ? withRevision(derived, 1) : previous.nextRevision(derived);
-
-        finder.findOpenPorts(spec);
-        certificateQuota = previous == null ? new CertificateQuota() : previous.certificateQuota.next(now.uptime());
-        certificateHosts = findCertificateHosts(finder);
-        applications.closed().problems(routes, byName, now).forEach(finder::add);
-        List<Problem> problems =
-                finder.find(routes.assignment(), planned, previous == null ? List.of() : previous.status.problems());
-        refusals = finder.bySource();
-        status = describe(problems);
-        deadline = Uptime.earliest(
-                certificateQuota.deadline(),
-                decisions.maintenanceEnd().map(now::toUptime),
-                applications.closed().nextReport(applications.leftovers(), now));
-    }
-
-    Sources sources() {
-        return sources;
-    }
-
-    PlanPolicy policy() {
-        return policy;
-    }
-
-    Moment time() {
-        return time;
-    }
-
-    ApplicationTable applications() {
-        return applications;
-    }
-
-    List<Route> routesOf(String application) {
-        return routes.of(application);
-    }
-
-    /** Returns whether an application's host on the unencrypted default port is also served on the HTTPS port. */
-    boolean hasLocalHttps(String application, String host) {
-        return localHttps.stream()
-                .anyMatch(route -> route.host().equals(host) && route.upstream().equals(application));
+    public Map<String, Claims> certificateHosts() {
+        return listeners.certificateHosts();
     }
 
     /** Returns a note that says how to get HTTPS, if the local names of these applications only wait for that step. */
     public List<String> localHttpsNotes(Set<String> names) {
-        boolean waiting = !policy.material().localRootPublished()
-                && new LocalHttpsRoutes(policy.operator().claims(), routes.assignment(), applications.claims())
-                        .derive().stream().anyMatch(route -> names.contains(route.upstream()));
+        boolean waiting = !settings.material().localRootPublished()
+                && names.stream().anyMatch(name -> !listeners.localHttpsOf(name).isEmpty());
         return waiting
                 ? List.of("to serve local names over HTTPS as well, run 'scrimp ca' on a load balancer")
                 : List.of();
     }
 
-    AssignedRoutes routes() {
+    /** Returns which versions get requests, for each application that has versions. */
+    public Map<String, RolloutSnapshot> rollouts() {
+        return applications.values().stream()
+                .filter(application -> application.rollout() != RolloutSnapshot.NONE)
+                .collect(Collectors.toMap(MergedApplication::name, MergedApplication::rollout));
+    }
+
+    /** Returns the definition that supplies the settings of each application, by name. */
+    public Map<String, Definition> definitionsInForce() {
+        return applications.values().stream()
+                .collect(Collectors.toMap(
+                        MergedApplication::name,
+                        application -> application.first().definition()));
+    }
+
+    /** Returns the permitted endpoint addresses of the selected definitions, whether or not they are in use. */
+    public Set<InetSocketAddress> addressesOf(Predicate<Definition> selected) {
+        return admission.accepted().stream()
+                .filter(candidate -> selected.test(candidate.definition()))
+                .flatMap(candidate -> candidate.addresses().stream())
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** Maps the handle of each absent member on which an application depends to whether any of its endpoints is in use. */
+    public Map<String, Boolean> neededAbsentMembers() {
+        return members()
+                .filter(member -> member.source().isAbsent())
+                .collect(
+                        Collectors.toMap(member -> member.source().handle(), Plan::seemsReachable, Boolean::logicalOr));
+    }
+
+    /** A UDP port cannot be checked, but one behind a tunnel has gone with its backend. */
+    private static boolean seemsReachable(Candidate member) {
+        return member.endpoints().stream()
+                .anyMatch(endpoint ->
+                        member.application().protocol().usesTcp() || !TunnelAddress.is(endpoint.getAddress()));
+    }
+
+    private Stream<Candidate> members() {
+        return applications.values().stream().flatMap(application -> application.members().stream());
+    }
+
+    /** Estimates the heap that a load balancer needs for these applications, in bytes. */
+    public long heapBytes() {
+        long endpoints = admission.accepted().stream()
+                .mapToLong(candidate -> Math.max(1, candidate.addresses().size()))
+                .sum();
+        return applications.size() * APPLICATION_BYTES
+                + endpoints * ENDPOINT_BYTES
+                + routes.served().size() * ROUTE_BYTES;
+    }
+
+    /** Returns the applications to announce to parent load balancers, sorted by name. */
+    public List<ExportedUpstream> served() {
+        var exports = new ExportedUpstreams(settings.policy(), routes, upstreams);
+        return spec.upstreams().stream()
+                .flatMap(upstream ->
+                        application(upstream.name()).map(application -> exports.of(application, upstream)).stream())
+                .toList();
+    }
+
+    /** Returns placeholders for the closed routes, which parent load balancers must not send elsewhere either. */
+    public List<Application> closed() {
+        return new ExportedUpstreams(settings.policy(), routes, upstreams).closed();
+    }
+
+    /** Returns how the lease with the given ID, which defines the named application, is served. */
+    public LeaseStatus lease(String id, String name) {
+        List<String> lines = new ArrayList<>(reportFor(id));
+        Set<String> hosts = Set.of();
+        for (Candidate member :
+                application(name).map(MergedApplication::members).orElse(List.of())) {
+            if (member.source().handle().equals(id)) {
+                AdminState state = stateOf(member);
+                if (state == AdminState.ENABLED) {
+                    hosts = routes.hostsOf(name);
+                } else {
+                    lines.add(0, "an operator has set it to " + state.name().toLowerCase(Locale.ROOT));
+                }
+            }
+        }
+        return new LeaseStatus(id, name, hosts, routes.routesOf(name), lines);
+    }
+
+    AdminState stateOf(Candidate member) {
+        return member.endpoints().isEmpty()
+                ? AdminState.ENABLED
+                : upstreams.state(member, member.endpoints().get(0));
+    }
+
+    Optional<MergedApplication> application(String name) {
+        return Optional.ofNullable(applications.get(name));
+    }
+
+    PlanSettings settings() {
+        return settings;
+    }
+
+    Admission admission() {
+        return admission;
+    }
+
+    RouteAssignment routes() {
         return routes;
     }
 
-    /**
-     * Returns a supplier that serializes the route claims, so that {@link Registry#restoreClaims} can restore them
-     * after a restart. Any thread may call the supplier.
-     */
-    public Supplier<String> claimsToSave() {
-        return applications.claims()::toText;
+    Listeners listeners() {
+        return listeners;
     }
 
-    ProxySpec spec() {
-        return spec;
+    Findings findings() {
+        return findings;
     }
 
-    public RegistryStatus status() {
-        return status;
-    }
-
-    /**
-     * Returns the hosts that are eligible for a certificate, each mapped to its owner's permissions. This load balancer
-     * must terminate TLS for the host, and the host must fit within its owner's quota. Wildcard hosts are eligible, but
-     * a bare {@code *} is not.
-     */
-    public Map<String, Claims> certificateHosts() {
-        return certificateHosts;
-    }
-
-    /** Returns the problems to report to a backend or lease, such as rejected domains or endpoints. */
-    List<Problem> refusalsOf(Source source) {
-        return List.copyOf(refusals.getOrDefault(source.handle(), Set.of()));
-    }
-
-    /** Returns the planner's decisions about versions, for each application that has a rollout. */
-    Map<String, RolloutSnapshot> rollouts() {
-        Map<String, RolloutSnapshot> rollouts = new HashMap<>();
-        for (ApplicationPlanner.Planned result : planned) {
-            RegisteredApplication application = result.application();
-            if (application.rollout() != RolloutSnapshot.NONE) {
-                rollouts.put(application.name(), application.rollout());
+    private List<ApplicationStatus> describeApplications() {
+        SortedMap<String, ApplicationStatus> described = new TreeMap<>();
+        for (Admission.Refusal refusal : admission.refused()) {
+            Application refused = refusal.definition().application();
+            if (!refused.isClosed()) {
+                described.put(refused.name(), new ApplicationStatus(refused.name(), null, List.of(), List.of(), null));
             }
         }
-        return rollouts;
+        applications.forEach((name, application) -> described.put(name, describe(application)));
+        return List.copyOf(described.values());
     }
 
-    /**
-     * Estimates how much heap this load balancer needs to keep track of all applications, including static backends and
-     * recently stopped applications. The result includes an allowance of 50% for their traffic history and
-     * announcements.
-     */
-    public long heapBytes() {
-        return planned.stream().mapToLong(ApplicationPlanner.Planned::heapBytes).sum() * 3 / 2;
-    }
-
-    /** Returns the applications to announce to parent load balancers, with their routes and endpoints. */
-    public List<ExportedUpstream> served() {
-        if (served == null) {
-            served = ExportedUpstreams.of(
-                    spec,
-                    routes,
-                    applications.applications(),
-                    policy.operator().claims().defaults(),
-                    decisions);
-        }
-        return served;
-    }
-
-    /**
-     * Returns when the plan must be recomputed even if its inputs do not change. This happens when certificate quota
-     * becomes available, a maintenance period ends, or a warning about blocked routes is due.
-     */
-    Optional<Uptime> deadline() {
-        return deadline;
-    }
-
-    /**
-     * Returns whether this plan must be recomputed. That is the case when its deadline has passed, or when the system
-     * clock has been adjusted, which makes the plan's dates wrong.
-     */
-    boolean isOutdated(Moment now) {
-        return deadline.filter(now::hasReached).isPresent() || !now.startedAt().equals(time.startedAt());
-    }
-
-    private List<UpstreamSpec> upstreams() {
-        List<UpstreamSpec> upstreams = new ArrayList<>(planned.size());
-        for (ApplicationPlanner.Planned result : planned) {
-            if (result.upstream() != null) {
-                upstreams.add(result.upstream());
+    private ApplicationStatus describe(MergedApplication application) {
+        List<EndpointStatus> endpoints = new ArrayList<>();
+        for (Candidate member : application.members()) {
+            if (member.onlyResponds()) {
+                endpoints.add(describe(member, null));
             }
+            member.endpoints().forEach(address -> endpoints.add(describe(member, address)));
         }
-        return upstreams;
+        endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));
+        Candidate first = application.first();
+        return new ApplicationStatus(
+                first.name(),
+                first.application().protocol().label(),
+                routes.routesOf(first.name()),
+                endpoints,
+                endpoints.isEmpty() ? first.source().forgottenAt() : null,
+                0,
+                application.rollout().status());
     }
 
-    private RegistryStatus describe(List<Problem> problems) {
-        Set<String> needed = applications.neededSources();
-        List<MemberStatus> members = sources.members()
-                .filter(known -> !known.isAway() || needed.contains(known.handle()))
-                .map(MemberSource::status)
-                .sorted(Comparator.comparing(MemberStatus::handle))
-                .toList();
-        List<LeaseStatus> leases = sources.leases()
-                .map(lease -> LeaseStatus.of(lease.endpoint(), applications, routes, decisions, refusals))
-                .toList();
-        List<ApplicationStatus> statuses = new ArrayList<>(planned.size());
-        Map<String, RegistryStatus.OwnSettings> ownSettings = new HashMap<>();
-        for (ApplicationPlanner.Planned result : planned) {
-            statuses.add(result.status());
-            if (result.ownSettings() != null) {
-                ownSettings.put(result.application().name(), result.ownSettings());
-            }
+    /** @param address null if a filter responds in place of an endpoint */
+    private EndpointStatus describe(Candidate member, @Nullable InetSocketAddress address) {
+        Source source = member.source();
+        String machine = source.kind() == Source.Kind.MEMBER && address != null ? source.machine() : "";
+        var origin = new EndpointStatus.Origin(
+                machine, "", member.application().options().definedIn());
+        if (address == null) {
+            return new EndpointStatus(
+                    source.handle(),
+                    EndpointStatus.RESPONDS,
+                    member.application().weight(),
+                    null,
+                    false,
+                    0,
+                    Map.of(),
+                    "",
+                    origin,
+                    null);
         }
-        return new RegistryStatus(members, statuses, leases, problems, ownSettings);
-    }
-
-    private Map<String, Claims> findCertificateHosts(ProblemFinder finder) {
-        RouteAssignment assignment = routes.assignment();
-        Set<String> decrypted = SpecDerivation.terminatedHosts(spec);
-        assignment.withoutCertificate(certificateQuota).forEach((host, application) -> {
-            if (decrypted.remove(host)) {
-                finder.add(RegistryProblem.TOO_MANY_CERTIFICATE_NAMES.about(application, host));
-            }
-        });
-        Map<String, Claims> rights = assignment.rightsByHost();
-        rights.keySet().retainAll(decrypted);
-        // Every HTTPS host must be in this map to get a certificate. Give a host with no known owner the permission for
-        // just its own name.
-        decrypted.forEach(host -> rights.computeIfAbsent(host, only -> new Claims(List.of(only), List.of())));
-        return Collections.unmodifiableMap(rights);
-    }
-
-    /**
-     * Returns {@code next}, numbered one higher than the current spec. If the two differ only in their revision
-     * numbers, returns the current spec instead.
-     */
-    private ProxySpec nextRevision(ProxySpec next) {
-        return withRevision(next, spec.revision()).equals(spec) ? spec : withRevision(next, spec.revision() + 1);
-    }
-
-    private static ProxySpec withRevision(ProxySpec spec, long revision) {
-        return new ProxySpec(
-                revision,
-                spec.listeners(),
-                spec.routes(),
-                spec.upstreams(),
-                spec.tls(),
-                spec.limits(),
-                spec.timeouts(),
-                spec.trustedProxies(),
-                spec.identity());
+        String version = member.version().text();
+        String name = Upstreams.endpointName(member);
+        return new EndpointStatus(
+                source.handle(),
+                AddressText.of(address),
+                upstreams.weight(member, address),
+                version.isEmpty() ? null : version,
+                source.presence() == Source.Presence.SUSPECTED || source.presence() == Source.Presence.LEAVING,
+                0,
+                Map.of(),
+                name.equals(Integer.toString(address.getPort())) ? "" : name,
+                origin,
+                address);
     }
 }

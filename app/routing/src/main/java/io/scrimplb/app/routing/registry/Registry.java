@@ -1,405 +1,433 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.NamedEndpoint;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.Placement;
-import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the routing {@link Plan} up to date when backends, applications or the configuration change. Announcements are
- * stored in {@link Sources}, and the {@link Planner} computes the plan from them. The registry never blocks and may be
- * used only on the control thread.
+ * Collects the inputs of the {@link Planner}, and keeps its latest result. The registry never blocks, and may be used
+ * only on the control thread.
  *
- * <p>A mutating method returns true if the proxy's configuration or the problem list may have changed.
- *
- * <p>The registry has no timer. To process timeouts, the caller must call {@link #expire()} after the delay returned by
- * {@link #timeUntilDeadline()}.
+ * <p>A method that changes an input returns true if the plan may have changed. The registry has no timer: the caller
+ * must call {@link #expire()} after the delay that {@link #timeUntilDeadline()} returns.
  */
 public final class Registry {
-    /**
-     * After startup, tenants wait up to five seconds for their routes. This keeps a tenant from taking someone else's
-     * route by announcing first.
-     *
-     * <p>The wait starts with the first cluster view, and can end early once all backends have announced their
-     * applications.
-     */
-    static final Duration LIMITED_WAIT = Duration.ofSeconds(5);
 
-    /** The rights and address that apply to this load balancer's own applications. */
-    public static final MemberFacts OWN = new MemberFacts(Claims.UNLIMITED, IpLiteral.parse("127.0.0.1"));
+    /** Time between two checks of an absent member's endpoints, and the precision of its deadlines. */
+    static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
     /** Time between two reads of the network interfaces. */
     private static final Duration INTERFACE_INTERVAL = Duration.ofSeconds(10);
 
-    private final Clock clock;
-    private final LongSupplier nanoTime;
-    private final long startNanos;
-    private final Supplier<Set<InetAddress>> interfaces;
-    private final ReachabilityChecks reachability = new ReachabilityChecks();
-    private final Rollouts rollouts = new Rollouts();
-    private Instant startedAt;
-    private Uptime interfacesReadAt = Uptime.START;
-    private Planner planner;
+    /**
+     * The result of applying a cluster view.
+     *
+     * @param members the joins, then the departures, then the changed suspicions
+     */
+    public record ViewOutcome(boolean changed, List<MemberChange> members) {}
 
-    /** The cached plan, or null if something has changed and the plan must be recomputed. */
+    /** The inputs that change by the mere passing of time. */
+    private record TimedInputs(List<Source> absent, List<KnownMember> missing, Optional<Instant> maintenanceEnd) {}
+
+    private final String machine;
+    private final Clock clock;
+    private final InstantSource monotonicClock;
+    private final Supplier<Set<InetAddress>> interfaces;
+    private final Members members;
+    private final SortedMap<String, LeasedEndpoint> leases = new TreeMap<>();
+    private final SortedMap<Route, Guard> guards = new TreeMap<>(Route.ORDER);
+    private final Rollouts rollouts = new Rollouts();
+    private final Set<InetSocketAddress> unreachable = new HashSet<>();
+
+    /** The endpoints from which members have moved away. One check frees the requests that may still wait there. */
+    private final Set<InetSocketAddress> formerAddresses = new HashSet<>();
+
+    private RegistryPolicy policy;
+    private EndpointAddressRules addresses;
+    private TlsMaterial material;
+    private List<StaticBackend> staticBackends = List.of();
+    private List<Application> invalidStaticBackends = List.of();
+    private Predicate<MemberFacts> admitted = facts -> true;
+    private Consumer<List<Guard>> guardListener = changes -> {};
+    private boolean viewed;
+    private Instant nextInterfaceRead;
+    private Instant nextCheck;
+
+    /** Null if an input has changed. */
     private @Nullable Plan plan;
 
-    private Runnable closedPathsListener = () -> {};
-    private long closedPathsRevision;
-    private @Nullable Consumer<Plan> claimsListener;
-    private @Nullable AssignedRoutes reportedRoutes;
+    private @Nullable TimedInputs planned;
+    private ProxySpec spec = ProxySpec.empty();
 
-    private Predicate<MemberFacts> admitted = facts -> true;
-    private boolean leasesRestored;
-    private boolean viewed;
-    private boolean backendsInFirstView;
-    /**
-     * At startup, tenants wait for their routes until this deadline at the latest. Empty when no wait is in progress.
-     */
-    private Optional<Uptime> limitedWaitEnd = Optional.empty();
-
-    /** @param applicationHeapBytes the heap budget for announced applications */
-    public Registry(RegistryPolicy policy, Clock clock, TlsMaterial material, long applicationHeapBytes) {
-        this(
-                policy,
-                clock,
-                System::nanoTime,
-                material,
-                EndpointAddressRules::readInterfaces,
-                new ApplicationQuota(applicationHeapBytes, Runtime.getRuntime().availableProcessors()));
+    /** @param machine the name of this load balancer's machine */
+    public Registry(String machine, RegistryPolicy policy, Clock clock, TlsMaterial material) {
+        this(machine, policy, clock, System::nanoTime, material, EndpointAddressRules::readInterfaces);
     }
 
     /** @param interfaces reads the present addresses of this host */
     Registry(
+            String machine,
             RegistryPolicy policy,
             Clock clock,
             LongSupplier nanoTime,
             TlsMaterial material,
-            Supplier<Set<InetAddress>> interfaces,
-            ApplicationQuota quota) {
+            Supplier<Set<InetAddress>> interfaces) {
+        Instant start = clock.instant();
+        long startNanos = nanoTime.getAsLong();
+        this.machine = machine;
+        this.policy = policy;
         this.clock = clock;
-        this.nanoTime = nanoTime;
+        this.monotonicClock = () -> start.plusNanos(nanoTime.getAsLong() - startNanos);
+        this.material = material;
         this.interfaces = interfaces;
-        this.startNanos = nanoTime.getAsLong();
-        this.startedAt = clock.instant();
-
-        var addresses = new EndpointAddressRules(interfaces.get(), policy.forbiddenEndpoints(), Set.of(), Set.of());
-        var first = new PlanPolicy(policy, TokenDomains.NONE, addresses, material, false);
-        this.planner = new Planner(first, quota, now());
+        this.members = new Members(policy.retention(), clock, monotonicClock);
+        this.addresses = new EndpointAddressRules(interfaces.get(), policy.forbiddenEndpoints(), Set.of(), Set.of());
+        this.nextInterfaceRead = start.plus(INTERFACE_INTERVAL);
+        this.nextCheck = start;
     }
 
-    /** Returns the current routing plan, recomputing it first if anything has changed. */
+    // ---- The plan
+
+    /** Returns the plan for the present inputs, and computes it first if any of them has changed. */
     public Plan plan() {
         if (plan != null) {
             return plan;
         }
-        update(planner.policy().withLimitedWait(limitedMembersWait()));
-        Plan next = planner.finish(rollouts.input(sources().isSettled(), clock.instant()));
+        planned = timedInputs();
+        Plan next = planFor(definitions());
         rollouts.apply(next.rollouts());
-        planner = new Planner(next);
+        if (!next.guardChanges().isEmpty()) {
+            next.guardChanges().forEach(guard -> guards.put(guard.route(), guard));
+            guardListener.accept(next.guardChanges());
+        }
+        if (!next.spec().withRevision(spec.revision()).equals(spec)) {
+            spec = next.spec().withRevision(spec.revision() + 1);
+        }
+        Map<String, Boolean> needed = next.neededAbsentMembers();
+        members.absent()
+                .forEach(known -> known.setInUse(
+                        needed.getOrDefault(known.handle(), false),
+                        monotonicClock.instant(),
+                        policy.retention().rememberFor()));
+        unreachable.retainAll(next.addressesOf(definition -> definition.source().isAbsent()));
         plan = next;
-        reportClaims(next);
-        Set<InetSocketAddress> away = new HashSet<>();
-        sources()
-                .away()
-                .forEach(known ->
-                        away.addAll(applications().endpoints(known.handle()).tcp()));
-        reachability.follow(away, applications().neededEndpoints(), next.time().uptime());
-        record(applications().setUnreachable(reachability.unreachable()));
         return next;
     }
 
-    private void reportClaims(Plan next) {
-        // Tell the listener to save who owns each route. Just after startup, wait until the tenants have their routes,
-        // so that we do not save an incomplete list.
-        if (claimsListener != null
-                && next.routes() != reportedRoutes
-                && !(next.policy().limitedWait() && applications().claims().hasLimitedClaims())) {
-            reportedRoutes = next.routes();
-            claimsListener.accept(next);
+    private Plan planFor(List<Definition> definitions) {
+        Set<String> ownCluster = members.present()
+                .filter(known -> !known.isBackend())
+                .map(known -> Branch.nameOf(known.member()))
+                .collect(Collectors.toSet());
+        var settings = new PlanSettings(policy, addresses, material, ownCluster, Set.copyOf(unreachable));
+        Instant now = clock.instant();
+        return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
+    }
+
+    private List<Definition> definitions() {
+        List<Definition> definitions = new ArrayList<>();
+        staticBackends.forEach(backend -> definitions.add(
+                new Definition(backend.application(), staticSource(backend.application()), backend.addresses())));
+        invalidStaticBackends.forEach(
+                application -> definitions.add(new Definition(application, staticSource(application))));
+        for (KnownMember known : members.all().toList()) {
+            known.toSource(monotonicClock.instant())
+                    .ifPresent(source -> known.announcement()
+                            .applications()
+                            .forEach(application -> definitions.add(new Definition(application, source))));
         }
+        for (LeasedEndpoint lease : leases.values()) {
+            definitions.add(
+                    new Definition(lease.application(), Source.ofLease(lease.id(), lease.address(), lease.facts())));
+        }
+        return definitions;
     }
 
-    /** @param listener called with the new plan whenever the route claims may need to be saved again */
-    public void onClaimsChanged(Consumer<Plan> listener) {
-        claimsListener = listener;
+    private Source staticSource(Application application) {
+        return Source.ofStaticBackends(application.origin().kind() == Origin.Kind.DOCUMENT ? "" : machine);
     }
 
-    /**
-     * Restores the order in which applications claimed their routes in the previous run. Must be called before any
-     * application is added. If the text is damaged, a runtime exception is thrown and nothing is restored.
-     */
-    public boolean restoreClaims(String text) {
-        applications().claims().restore(text);
-        return record(true);
+    private boolean invalidateIf(boolean changed) {
+        if (changed) {
+            plan = null;
+        }
+        return changed;
     }
 
-    /**
-     * The result of applying a cluster view.
-     *
-     * @param changed whether the proxy configuration or the problem list may need updating
-     * @param members the membership changes: first joins, then departures, then suspected failures
-     */
-    public record ViewOutcome(boolean changed, List<MemberChange> members) {}
+    /** Returns the desired state of the proxy. Its revision increases only when its content changes. */
+    public ProxySpec spec() {
+        plan();
+        return spec;
+    }
 
-    /** Applies a new cluster view. */
+    public RegistryStatus status() {
+        Plan current = plan();
+        Map<String, Boolean> needed = current.neededAbsentMembers();
+        List<MemberStatus> shown = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>(current.problems());
+        for (KnownMember known :
+                members.all().sorted(Comparator.comparing(KnownMember::handle)).toList()) {
+            Boolean inUse = needed.get(known.handle());
+            if (!known.isAbsent() || inUse != null) {
+                shown.add(known.status());
+            }
+            if (inUse != null && known.isMissing(monotonicClock.instant())) {
+                RegistryProblem code = inUse ? RegistryProblem.BACKEND_MISSING : RegistryProblem.BACKEND_UNREACHABLE;
+                problems.add(code.about(KnownMember.nameOf(known.member())));
+            }
+        }
+        List<LeaseStatus> leased = leases.values().stream()
+                .map(lease -> current.lease(lease.id(), lease.application().name()))
+                .toList();
+        return new RegistryStatus(shown, current.applications(), leased, problems, current.definitionsInForce());
+    }
+
+    /** Returns the problems to report to each member that has announced, by member ID. */
+    public Map<String, List<String>> refusals() {
+        Plan current = plan();
+        return members.present()
+                .filter(KnownMember::hasAnnounced)
+                .collect(Collectors.toMap(known -> known.member().id(), known -> current.reportFor(known.handle())));
+    }
+
+    // ---- Members
+
     public ViewOutcome view(ClusterView view) {
-        boolean firstView = !viewed;
-        viewed = true;
-        Uptime now = now().uptime();
-        // Right after startup, we do not know who owns which routes, so a tenant could take someone else's route by
-        // announcing first. Hold back the tenants' routes for a while, unless ownership was restored from disk.
-        if (firstView && !leasesRestored && sources().away().isEmpty()) {
-            limitedWaitEnd = Optional.of(now.plus(LIMITED_WAIT));
-            backendsInFirstView = view.members().stream().anyMatch(member -> member.role() == Role.BACKEND);
+        List<MemberChange> changes = members.apply(view);
+        if (changes.stream().anyMatch(change -> change.event() == MemberEvent.LEAVE)) {
+            nextCheck = monotonicClock.instant();
         }
-        List<MemberChange> changes = new ArrayList<>();
-        boolean changed = update(sources().withView(view, retention(), now, changes));
-        changed |= update(planner.policy().with(addresses().withLoadBalancersOf(view)));
-        return new ViewOutcome(record(changed || firstView), List.copyOf(changes));
+        boolean changed = setAddresses(addresses.withLoadBalancersOf(view)) || !viewed || !changes.isEmpty();
+        viewed = true;
+        return new ViewOutcome(invalidateIf(changed), List.copyOf(changes));
     }
 
     /**
-     * Applies a member's announcement, unless the member is unknown or the announcement is outdated.
+     * Applies a member's announcement, unless the member is unknown or revoked, or the announcement is outdated.
      *
-     * @param facts the member's verified address and permissions. Applications that exceed these permissions are
-     *     rejected and reported
+     * @param facts the member's verified address and rights
      */
     public boolean announced(Member member, Announcement announcement, MemberFacts facts) {
-        MemberSource known = sources().find(member);
-        if (known == null) {
+        KnownMember known = members.find(member).orElse(null);
+        if (known == null || !(known.isSelf() || admitted.test(facts))) {
             return false;
         }
-        if (known.isAway()) {
-            return update(sources().withLateAnnouncement(known, announcement, retention(), now().uptime()));
+        boolean moved = !known.hasFacts(facts)
+                || !Objects.equals(known.announcement().advertiseAddress(), announcement.advertiseAddress());
+        if (moved && !known.announcement().applications().isEmpty()) {
+            formerAddresses.addAll(tcpAddressesOf(source -> source.handle().equals(known.handle())));
         }
-        return (known.self() || admitted.test(facts)) && update(sources().withAnnouncement(known, announcement, facts));
+        return invalidateIf(members.apply(known, announcement, facts));
     }
 
     /**
-     * Registers this load balancer as a member, so that its local applications can be served before it joins the
-     * cluster.
+     * Registers this load balancer as a member, so that its own applications are served before it joins the cluster.
      *
-     * @param ports the internal ports for serving local files and Unix sockets. Neither containers nor tenants may
-     *     announce these ports as endpoints
+     * @param ports the internal ports of local directories and sockets, which other sources may not announce
      */
     public boolean self(Member self, Set<Integer> ports) {
-        return update(sources().withSelf(self))
-                | update(planner.policy().with(addresses().withOwnPorts(ports)));
-    }
-
-    /**
-     * Reports how a member's application is routed. The inquiry can also ask for the effect of adding or removing the
-     * application. Returns empty if the member has not sent an announcement yet.
-     *
-     * @param isOpen tests whether the proxy is listening on a port
-     */
-    public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
-        MemberSource known = sources().find(member);
-        MemberFacts facts = provenBy(known);
-        if (known == null || facts == null) {
-            return Optional.empty();
+        boolean isNew = members.find(self).isEmpty();
+        if (isNew) {
+            members.add(self, true);
         }
-        return Optional.of(new InquiryAnswer(plan(), now()).of(known, facts, inquiry, isOpen));
+        return invalidateIf(setAddresses(addresses.withOwnPorts(ports)) || isNew);
+    }
+
+    private boolean setAddresses(EndpointAddressRules next) {
+        boolean changed = !next.equals(addresses);
+        addresses = next;
+        return changed;
+    }
+
+    /** Returns whether all members have announced. One may never do so, so a caller that waits needs a timeout. */
+    public boolean settled() {
+        return viewed && allHaveAnnounced();
+    }
+
+    private boolean allHaveAnnounced() {
+        return members.present().allMatch(KnownMember::hasAnnounced);
+    }
+
+    /** Maps the ID of each present or absent member to its handle, which is its name in the spec. */
+    public Map<String, String> handles() {
+        return members.all().collect(Collectors.toMap(known -> known.member().id(), KnownMember::handle));
+    }
+
+    /** Maps the handle of each present or absent member to the name of its machine. */
+    public Map<String, String> machineNames() {
+        return members.all()
+                .collect(Collectors.toMap(KnownMember::handle, known -> KnownMember.nameOf(known.member())));
+    }
+
+    /** Returns the applications that are announced as drained, by member ID. Members that have none are omitted. */
+    public Map<String, Set<String>> announcedDrains() {
+        return members.all()
+                .filter(known -> !known.announcement().drained().isEmpty())
+                .collect(Collectors.toMap(
+                        known -> known.member().id(),
+                        known -> known.announcement().drained()));
     }
 
     /**
-     * Returns the verified rights and address of a member. Returns null if the member is unknown, is absent or has no
-     * valid credential.
-     */
-    private @Nullable MemberFacts provenBy(@Nullable MemberSource known) {
-        return known == null || known.isAway() || isRevoked(known) ? null : known.self() ? OWN : known.facts();
-    }
-
-    private boolean isRevoked(Source.Announcer source) {
-        MemberFacts facts = source.facts();
-        return facts != null && !(source instanceof MemberSource member && member.self()) && !admitted.test(facts);
-    }
-
-    /**
-     * Computes the changes that free an application's URLs after a member has removed it on purpose. A protected
-     * application's URLs otherwise keep answering 503, as they do after a crash.
-     * @param nameOrUrl the name of the application, or the URL of one of its routes
-     * @return the changes to pass to {@link #mergeClosedPaths}, or empty if the member has not sent an announcement yet
-     */
-    public Optional<List<ClosedPath>> removals(Member member, String nameOrUrl) {
-        MemberSource known = sources().find(member);
-        MemberFacts facts = provenBy(known);
-        if (known == null || facts == null) {
-            return Optional.empty();
-        }
-        ApplicationTable applications = applications();
-        Claims rights = OfferIntake.comparable(facts.claims());
-        List<ClosedPath> removals = new ArrayList<>(applications
-                .closed()
-                .removals(
-                        nameOrUrl,
-                        rights,
-                        source -> source.equals(known.handle()),
-                        applications::waitsForRemoval,
-                        clock.instant()));
-        return Optional.of(removals);
-    }
-
-    /**
-     * Merges entries into the list of protected routes, keeping the newer entry in a conflict.
+     * Drops the definitions whose credentials fail a check, and refuses them from now on. Their guards remain.
      *
-     * <p>Suppose that the application behind a protected {@code /admin} stops. The list makes that path answer 503
-     * instead of falling through to an unprotected {@code /}.
-     *
-     * @param entries entries from disk, from another load balancer, or from {@link #removals}
-     */
-    public boolean mergeClosedPaths(List<ClosedPath> entries) {
-        return record(currentPlanner().merge(entries));
-    }
-
-    /**
-     * Rebuilds the list of protected routes from the saved backends, because older releases did not save that list. No
-     * endpoints are restored. Call this after {@link #policy} and before the first announcement.
-     */
-    public void closePathsOf(List<SavedBackend> backends) {
-        backends.forEach(currentPlanner().intake()::closePathsOf);
-        record(true);
-    }
-
-    /**
-     * Returns the protected routes, which answer 503 while their application is gone. This keeps {@code /admin} from
-     * falling through to an unprotected {@code /}. The list is saved to disk and announced to parent load balancers.
-     */
-    public List<ClosedPath> closedPaths() {
-        return applications().closed().all();
-    }
-
-    /**
-     * Returns the entries of {@link #closedPaths} to send to other load balancers. An entry is left out if they can
-     * derive it themselves from the backends' current announcements.
-     */
-    public List<ClosedPath> closedPathsToShare() {
-        return applications().closed().toShare();
-    }
-
-    /** @param listener called during any change that may affect {@link #closedPaths} or {@link #closedPathsToShare} */
-    public void onClosedPathsChanged(Runnable listener) {
-        closedPathsListener = listener;
-    }
-
-    /**
-     * Sets the list of static backends with an invalid configuration. Their routes are blocked, so that requests cannot
-     * fall through to another application. See {@link Application#closed}.
-     */
-    public boolean unreadableStaticApplications(List<Application> closed) {
-        Source.Configuration before = sources().configuration();
-        return update(
-                sources().with(new Source.Configuration(before.backends(), before.complete(), List.copyOf(closed))));
-    }
-
-    /**
-     * Adds or replaces a leased endpoint, which is one that was registered through the admin API instead of being
-     * announced by a backend.
-     */
-    public boolean leased(LeasedEndpoint application) {
-        return update(sources().with(new Source.Lease(application)));
-    }
-
-    /**
-     * Restores the applications that were registered through the admin API before a restart. Call this before passing
-     * in the first list of cluster members.
-     *
-     * <p>After a restart, tenants' routes are normally delayed to give the previous owners time to reconnect. A
-     * non-empty list turns this delay off.
-     */
-    public void restoreLeased(List<LeasedEndpoint> applications) {
-        applications.forEach(this::leased);
-        leasesRestored = !applications.isEmpty();
-    }
-
-    /**
-     * Removes a leased endpoint, which then receives no more requests.
-     *
-     * @param deleted true if the lease was ended on purpose. If false, the endpoint may come back, so its routes are
-     *     remembered for a while
-     */
-    public boolean leaseEnded(String id, boolean deleted) {
-        return sources().get(id) instanceof Source.Lease && update(sources().without(id, deleted));
-    }
-
-    /**
-     * Removes and rejects all endpoints with invalid credentials. Their protected routes stay blocked; see {@link
-     * ClosedPaths}. Call this whenever the set of valid credentials changes.
-     *
-     * @param check tests whether a credential is valid
      * @return the endpoint addresses that are no longer in use
      */
     public Set<InetSocketAddress> admitOnly(Predicate<MemberFacts> check) {
         admitted = check;
-        List<Source.Announcer> revoked =
-                sources().announcers().filter(this::isRevoked).toList();
-        Set<InetSocketAddress> endpoints = new HashSet<>();
-        revoked.forEach(source ->
-                endpoints.addAll(applications().endpoints(source.handle()).all()));
-        update(sources().withoutRevoked(revoked));
-        endpoints.removeAll(applications().allEndpoints());
-        return endpoints;
+        List<KnownMember> revoked =
+                members.all().filter(known -> known.isRevoked(check)).toList();
+        if (revoked.isEmpty()
+                && leases.values().stream().map(LeasedEndpoint::facts).allMatch(check)) {
+            return Set.of();
+        }
+        Set<InetSocketAddress> unused = plan().addressesOf(definition -> true);
+        revoked.forEach(known -> known.removeApplications(application -> true));
+        members.forgetExpired();
+        leases.values().removeIf(lease -> !check.test(lease.facts()));
+        plan = null;
+        unused.removeAll(plan().addressesOf(definition -> true));
+        return unused;
+    }
+
+    // ---- Absent members
+
+    /** Returns the members to {@linkplain #restore restore} in the next run. */
+    public List<SavedBackend> backendsToSave() {
+        return members.all().flatMap(known -> known.toSaved().stream()).toList();
+    }
+
+    /** Adds the members that the previous run saved, as absent. Call this before the first view. */
+    public void restore(List<SavedBackend> backends) {
+        backends.stream()
+                .filter(saved -> admitted.test(saved.facts()))
+                .forEach(saved -> members.addAbsent(saved, Duration.ZERO));
+        plan = null;
+    }
+
+    /** Returns the absent members that still get requests and that another load balancer could reach. */
+    public List<SavedBackend> awayInUse() {
+        return members.absent()
+                .filter(known -> plan().neededAbsentMembers().getOrDefault(known.handle(), false))
+                .flatMap(known -> known.toSaved().stream())
+                .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
+                .map(SavedBackend::forOtherHosts)
+                .toList();
     }
 
     /**
-     * Sets the domains that are currently granted to tenants. If several domains cover a host, the most specific domain
-     * determines who may use it.
+     * Adds a peer's {@link #awayInUse}. Their time counts from when they were last seen, or else two load balancers
+     * could hand a member back and forth for ever.
      */
-    public boolean tokenDomains(Set<String> domains) {
-        return update(planner.policy().with(new TokenDomains(domains)));
+    public boolean adopt(List<SavedBackend> backends) {
+        Instant now = clock.instant();
+        backends.stream()
+                .filter(saved -> admitted.test(saved.facts()))
+                .forEach(saved -> members.addAbsent(
+                        saved, Duration.between(Objects.requireNonNullElse(saved.lastSeen(), now), now)));
+        return invalidateIf(!timedInputs().equals(planned));
     }
 
-    /** Replaces the static backends. Backends missing from the list are treated as deliberately removed. */
-    public boolean staticApplications(List<StaticBackend> fromFile) {
-        return staticApplications(fromFile, true);
+    /** Returns the endpoints of absent members to which the caller should connect now; see {@link #checked}. */
+    public List<InetSocketAddress> endpointsToCheck() {
+        Instant now = monotonicClock.instant();
+        if (formerAddresses.isEmpty() && (members.absent().findAny().isEmpty() || now.isBefore(nextCheck))) {
+            return List.of();
+        }
+        nextCheck = now.plus(CHECK_INTERVAL);
+        Set<InetSocketAddress> due = tcpAddressesOf(source -> source.presence() == Source.Presence.ABSENT);
+        due.addAll(formerAddresses);
+        formerAddresses.clear();
+        // Once a container has stopped answering, whatever answers at its address may be another container.
+        plan().addressesOf(definition -> definition.application().isContainer()).stream()
+                .filter(unreachable::contains)
+                .forEach(due::remove);
+        return List.copyOf(due);
     }
 
-    /**
-     * Replaces the static backends.
-     *
-     * @param complete whether {@code fromFile} is known to be the full list. If false, a missing backend is not treated
-     *     as deleted, and its routes stay reserved for a while
-     */
-    public boolean staticApplications(List<StaticBackend> fromFile, boolean complete) {
-        return update(sources().withStaticBackends(fromFile, complete));
+    private Set<InetSocketAddress> tcpAddressesOf(Predicate<Source> selected) {
+        return plan().addressesOf(definition -> selected.test(definition.source())
+                && definition.application().protocol().usesTcp());
     }
 
-    /**
-     * Replaces the operator's policy and revalidates the affected applications. The retention settings stay unchanged,
-     * and forbidden endpoints stay forbidden.
-     */
+    /** Records whether an endpoint accepted a connection. */
+    public boolean checked(InetSocketAddress endpoint, boolean reachable) {
+        return invalidateIf(reachable ? unreachable.remove(endpoint) : unreachable.add(endpoint));
+    }
+
+    // ---- Other sources and settings
+
+    /** Adds or replaces a lease. */
+    public boolean leased(LeasedEndpoint lease) {
+        return invalidateIf(!lease.equals(leases.put(lease.id(), lease)));
+    }
+
+    public boolean leaseEnded(String id) {
+        return invalidateIf(leases.remove(id) != null);
+    }
+
+    /** Replaces the static backends of the configuration file and the shared configuration. */
+    public boolean staticApplications(List<StaticBackend> next) {
+        boolean changed = !next.equals(staticBackends);
+        staticBackends = List.copyOf(next);
+        return invalidateIf(changed);
+    }
+
+    /** Replaces the {@linkplain Application#closed placeholders} for invalid static backends. */
+    public boolean unreadableStaticApplications(List<Application> closed) {
+        invalidStaticBackends = List.copyOf(closed);
+        return invalidateIf(true);
+    }
+
+    /** Replaces the operator's policy. Endpoints that were forbidden stay forbidden. */
     public boolean policy(RegistryPolicy next) {
-        return update(planner.policy().with(next));
+        policy = next;
+        addresses = addresses.withForbidden(next.forbiddenEndpoints());
+        return invalidateIf(true);
+    }
+
+    /** Replaces the certificates of TLS listeners. */
+    public boolean material(TlsMaterial next) {
+        material = next;
+        return invalidateIf(true);
     }
 
     /** Returns the rollout state of all applications. Call {@link #rolloutsChanged} after modifying it. */
@@ -408,291 +436,125 @@ public final class Registry {
     }
 
     public boolean rolloutsChanged() {
-        return record(true);
+        return invalidateIf(true);
     }
 
-    /** Replaces the certificates of TLS listeners. */
-    public boolean material(TlsMaterial next) {
-        update(planner.policy().with(next));
-        // Comparing the old and new TlsMaterial does not detect a renewal of the self-signed certificate, so always
-        // report a change.
-        return record(true);
+    // ---- Guards
+
+    /** @param listener receives the guards that a plan has changed, to save and replicate them; must not block */
+    public void onGuardsChanged(Consumer<List<Guard>> listener) {
+        guardListener = listener;
     }
 
-    /**
-     * Restores the backends saved by a previous run, and serves their applications until the cluster provides newer
-     * information. Must be called before the first cluster view.
-     */
-    public void restore(List<SavedBackend> backends) {
-        addAway(backends, false);
-    }
-
-    /**
-     * Returns the backends that have left the cluster but still get requests. The list is sent to new load balancers,
-     * which have no other way to learn of these backends.
-     */
-    public List<SavedBackend> awayInUse() {
-        if (sources().away().isEmpty()) {
-            return List.of();
-        }
-        Moment now = now();
-        Set<String> inUse = applications().leftovers().stream()
-                .flatMap(application -> application.retained().inUse().stream())
-                .map(Offer::source)
-                .collect(Collectors.toSet());
-        return sources().away().stream()
-                .filter(known -> inUse.contains(known.handle()))
-                .flatMap(known -> known.saved(now).stream())
-                // This list goes to another load balancer, which cannot use our tunnels. Leave out tunnelled backends,
-                // so that it does not try to reach them directly over the Internet.
-                .filter(saved -> saved.announcement().tunnel() == TunnelMode.OFF)
-                .map(Registry::forOtherHosts)
-                .toList();
-    }
-
-    /**
-     * Prepares a backend's record for sending to another load balancer. If the backend connected from a loopback
-     * address, that address is removed. Otherwise the recipient would treat the backend as local and let it expose the
-     * recipient's loopback ports.
-     */
-    private static SavedBackend forOtherHosts(SavedBackend saved) {
-        boolean onlyHere =
-                saved.facts().address().filter(InetAddress::isLoopbackAddress).isPresent()
-                        && !saved.member().address().getAddress().isLoopbackAddress();
-        return onlyHere
-                ? new SavedBackend(
-                        saved.member(), saved.announcement(), saved.facts().at(Optional.empty()), saved.lastSeen())
-                : saved;
-    }
-
-    /**
-     * Imports absent backends from a peer that is still sending traffic to them; see {@link #awayInUse}. Known backends
-     * are skipped.
-     */
-    public boolean adopt(List<SavedBackend> backends) {
-        // Measure each backend's time to expiry from when it was last seen, not from this import. Otherwise two load
-        // balancers could keep a dead backend listed forever by importing it from each other.
-        return addAway(backends, true);
-    }
-
-    /**
-     * Adds backends that are currently missing from the cluster. Their applications are served until a retention period
-     * ends.
-     *
-     * @param sinceLastSeen true if the period starts when the backend was last seen, false if it starts now
-     */
-    private boolean addAway(List<SavedBackend> backends, boolean sinceLastSeen) {
-        Moment now = now();
-        Sources next = sources();
-        for (SavedBackend saved : backends) {
-            if (admitted.test(saved.facts())) {
-                Uptime left = sinceLastSeen && saved.lastSeen() != null ? now.toUptime(saved.lastSeen()) : now.uptime();
-                Duration kept = retention().afterLeaving(saved.announcement().leaving());
-                next = next.withAway(saved, now.uptime(), left.plus(kept));
+    /** Adds guards from disk, from a peer or from {@link #removals}. For each route, the latest wins. */
+    public boolean mergeGuards(Collection<Guard> received) {
+        boolean changed = false;
+        for (Guard guard : received) {
+            Guard known = guards.get(guard.route());
+            if (known == null || Guard.OLDEST_FIRST.compare(known, guard) < 0) {
+                guards.put(guard.route(), guard);
+                changed = true;
+                if (guard.removed()) {
+                    members.absent()
+                            .forEach(absent -> absent.removeApplications(
+                                    application -> application.name().equals(guard.application())));
+                }
             }
         }
-        return update(next);
+        List<Guard> ended = guards.values().stream()
+                .filter(Guard::hasEnded)
+                .sorted(Guard.OLDEST_FIRST.reversed())
+                .toList();
+        ended.stream().skip(Guard.MAX_ENDED).forEach(guard -> guards.remove(guard.route()));
+        return invalidateIf(changed);
     }
 
-    /** Returns the backends to save so that the next run can {@linkplain #restore restore} them. */
-    public List<SavedBackend> backendsToSave() {
-        Moment now = plan().time();
-        return sources()
-                .members()
-                // Saved routes are treated as approved after a restart. So do not save tenants' backends during
-                // startup, while their routes are still awaiting approval.
-                .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
-                .sorted(Comparator.comparingInt(this::turnInNextRun))
-                .flatMap(known -> known.saved(now).stream())
-                .toList();
-    }
+    // ---- Commands
 
     /**
-     * Returns a sort key for restoring backends after a restart, lowest first. When two tenants want the same route,
-     * the first to ask gets it. A tenant that was refused must therefore be restored after the route's owner.
+     * Tells a member whether it could add an application, or where that application is served.
+     *
+     * @param isOpen tests whether the proxy listens on a port
+     * @return empty if the member has not announced yet
      */
-    private int turnInNextRun(MemberSource known) {
-        if (known.isTrusted()) {
-            return 0;
-        }
-        return known.isAway() ? 2 : plan().refusalsOf(known).isEmpty() ? 1 : 3;
+    public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
+        Application wanted = Objects.requireNonNull(inquiry.application());
+        return answerTo(member).map(answer -> {
+            if (inquiry.question() == Inquiry.Question.SERVING) {
+                return answer.serving(inquiry.number(), wanted, isOpen);
+            }
+            List<String> obstacles = answer.obstacles(wanted, planWith(wanted, answer));
+            return new Placement(
+                    inquiry.number(),
+                    obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED,
+                    List.of(),
+                    obstacles);
+        });
     }
 
-    /** Forgets backends and applications that have been gone for too long, and refreshes this host's addresses. */
+    /** Plans as if the asker had saved an application now. Its endpoint is left out, because it may not exist yet. */
+    private Plan planWith(Application wanted, InquiryAnswer answer) {
+        List<Definition> definitions = definitions();
+        List<Definition> replaced = definitions.stream()
+                .filter(definition -> answer.isOwn(definition, wanted.name()))
+                .toList();
+        Origin origin = replaced.isEmpty()
+                ? wanted.origin()
+                : replaced.get(0).application().origin();
+        Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
+                .withOrigin(new Origin(Origin.Kind.FILE, origin.id(), Long.MAX_VALUE));
+        definitions.removeAll(replaced);
+        definitions.add(new Definition(saved, answer.asker()));
+        return planFor(definitions);
+    }
+
+    /** Returns the guards to store for a member's {@code scrimp remove}, or empty if it has not announced yet. */
+    public Optional<List<Guard>> removals(Member member, String nameOrUrl) {
+        return answerTo(member).map(answer -> answer.removals(nameOrUrl, guards.values(), clock.instant()));
+    }
+
+    private Optional<InquiryAnswer> answerTo(Member member) {
+        return members.find(member)
+                .filter(known -> !known.isAbsent() && !known.isRevoked(admitted))
+                .flatMap(known -> known.toSource(monotonicClock.instant()))
+                .map(source -> new InquiryAnswer(plan(), source));
+    }
+
+    // ---- Time
+
+    /** Applies the deadlines that have passed, and reads this host's addresses again. */
     public boolean expire() {
-        boolean changed = record(currentPlanner().expire() | (limitedWaitEnd.isPresent() && !limitedMembersWait()));
-        Moment now = now();
-        if (now.hasReached(interfacesReadAt.plus(INTERFACE_INTERVAL))) {
-            interfacesReadAt = now.uptime();
+        members.forgetExpired();
+        boolean changed = !timedInputs().equals(planned);
+        Instant now = monotonicClock.instant();
+        if (!now.isBefore(nextInterfaceRead)) {
+            nextInterfaceRead = now.plus(INTERFACE_INTERVAL);
             Set<InetAddress> local = interfaces.get();
-            var current = addresses().withLocal(local);
-            changed |= !local.isEmpty()
-                    && !current.equals(addresses())
-                    && update(planner.policy().with(current));
+            changed |= !local.isEmpty() && setAddresses(addresses.withLocal(local));
         }
-        return changed;
+        return invalidateIf(changed);
     }
 
-    /** Returns how long the caller may wait before it calls {@link #expire()}. The result is negative if the call is overdue. */
+    /** Returns how long the caller may wait before it calls {@link #expire()}; negative if the call is overdue. */
     public Optional<Duration> timeUntilDeadline() {
-        return Uptime.earliest(planner.nextDeadline(), reachability.deadline(), limitedWaitEnd)
-                .map(deadline -> deadline.sinceStart().minus(now().uptime().sinceStart()));
+        return Stream.concat(
+                        members.absent().limit(1).map(known -> Duration.between(monotonicClock.instant(), nextCheck)),
+                        maintenanceEnd().map(end -> Duration.between(clock.instant(), end)).stream())
+                .min(Comparator.naturalOrder());
     }
 
-    /**
-     * Returns the endpoints of absent backends that the caller should probe now. Pass each result to {@link #checked}.
-     */
-    public List<InetSocketAddress> endpointsToCheck() {
-        return reachability.due(now().uptime());
+    private TimedInputs timedInputs() {
+        Instant now = monotonicClock.instant();
+        return new TimedInputs(
+                members.absent().flatMap(known -> known.toSource(now).stream()).toList(),
+                members.absent().filter(known -> known.isMissing(now)).toList(),
+                maintenanceEnd());
     }
 
-    /** Records the result of a reachability check. */
-    public boolean checked(InetSocketAddress endpoint, boolean reachable) {
-        if (!reachability.checked(endpoint, reachable, now().uptime())) {
-            return false;
-        }
-        // Invalidate the cached plan even if no route currently uses the endpoint. The plan is also the basis for
-        // previews of configuration changes, and such a change might start using the endpoint.
-        plan = null;
-        return currentPlanner().applications().setUnreachable(reachability.unreachable());
-    }
-
-    /**
-     * Maps each member's ID to its handle, which is the member's name in the proxy configuration. Absent members are
-     * included.
-     */
-    public Map<String, String> handles() {
-        return sources()
-                .members()
-                .collect(Collectors.toMap(known -> known.member().id(), Source::handle));
-    }
-
-    /** Returns the applications that are announced as drained, by member ID. Members that have none are omitted. */
-    public Map<String, Set<String>> announcedDrains() {
-        Map<String, Set<String>> drains = new HashMap<>();
-        for (MemberSource known : sources().members().toList()) {
-            Announcement announcement = known.announcement();
-            if (announcement != null && !announcement.drained().isEmpty()) {
-                drains.put(known.member().id(), announcement.drained());
-            }
-        }
-        return drains;
-    }
-
-    /** Returns the machine name of each member by handle, including backends that have recently left the cluster. */
-    public Map<String, String> machineNames() {
-        return sources().members().collect(Collectors.toMap(Source::handle, MemberSource::name));
-    }
-
-    /** Returns the number of applications, including stopped ones whose routes are still reserved. */
-    public int applicationCount() {
-        return applications().applications().size();
-    }
-
-    /** Returns the desired state of the proxy. Its revision increases only when its content changes. */
-    public ProxySpec spec() {
-        return plan().spec();
-    }
-
-    /**
-     * Returns the rejection messages to send to the backends.
-     *
-     * @return the messages by member ID for every backend that has sent an announcement; the list is empty if nothing
-     *     was rejected
-     */
-    public Map<String, List<String>> refusals() {
-        return sources().present().stream()
-                .filter(known -> known.announcement() != null)
-                .collect(Collectors.toMap(
-                        known -> known.member().id(), known -> ProblemFinder.lines(plan().refusalsOf(known))));
-    }
-
-    public RegistryStatus status() {
-        return plan().status();
-    }
-
-    /**
-     * Returns whether all other members have announced their applications. A member may never do so, so callers that
-     * wait for this condition need a timeout.
-     */
-    public boolean settled() {
-        return viewed && sources().isSettled();
-    }
-
-    /**
-     * Returns whether tenants must still wait for their routes after startup. This one-time wait lets the load balancer
-     * learn who owns which routes.
-     */
-    private boolean limitedMembersWait() {
-        boolean allAnnounced = backendsInFirstView && settled();
-        if (limitedWaitEnd.isPresent() && (allAnnounced || now().hasReached(limitedWaitEnd.get()))) {
-            limitedWaitEnd = Optional.empty();
-        }
-        return limitedWaitEnd.isPresent();
-    }
-
-    private Sources sources() {
-        return planner.sources();
-    }
-
-    private ApplicationTable applications() {
-        return planner.applications();
-    }
-
-    private EndpointAddressRules addresses() {
-        return planner.policy().addresses();
-    }
-
-    private RegistryPolicy.Retention retention() {
-        return planner.policy().retention();
-    }
-
-    private boolean update(Sources next) {
-        return update(next, planner.policy());
-    }
-
-    private boolean update(PlanPolicy next) {
-        return update(sources(), next);
-    }
-
-    private boolean update(Sources sources, PlanPolicy policy) {
-        Plan before = plan;
-        // Clear the cached plan during the call, so that it is recomputed if the planner throws halfway.
-        plan = null;
-        boolean changed = planner.advance(sources, policy, now());
-        plan = before;
-        planner.takeAbandoned().forEach(reachability::add);
-        return record(changed);
-    }
-
-    /** Returns the planner after advancing it to the current time. */
-    private Planner currentPlanner() {
-        update(sources());
-        return planner;
-    }
-
-    /**
-     * Finishes an update. Discards the cached plan if anything changed, and notifies the listener if the blocked routes
-     * may have changed. Returns its argument.
-     */
-    private boolean record(boolean changed) {
-        if (changed) {
-            plan = null;
-        }
-        if (closedPathsRevision != applications().closed().revision()) {
-            closedPathsRevision = applications().closed().revision();
-            closedPathsListener.run();
-        }
-        return changed;
-    }
-
-    private Moment now() {
-        Instant wall = clock.instant();
-        long nanos = nanoTime.getAsLong();
-        Duration uptime = Duration.ofNanos(nanos - startNanos);
-        if (Duration.between(startedAt, wall.minus(uptime)).abs().toSeconds() >= 2) {
-            startedAt = wall.minus(uptime);
-        }
-        return new Moment(new Uptime(uptime), wall, startedAt);
+    private Optional<Instant> maintenanceEnd() {
+        return policy.shared().applications().values().stream()
+                .flatMap(override -> override.maintenance().flatMap(MaintenanceSpec::until).stream())
+                .filter(clock.instant()::isBefore)
+                .min(Comparator.naturalOrder());
     }
 }

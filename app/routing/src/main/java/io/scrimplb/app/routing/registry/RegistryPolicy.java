@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.SharedConfig;
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -36,35 +35,6 @@ public record RegistryPolicy(
     public RegistryPolicy(
             ClaimPolicy claims, Retention retention, Forwarding forwarding, Set<InetSocketAddress> forbiddenEndpoints) {
         this(claims, retention, forwarding, forbiddenEndpoints, SharedConfig.EMPTY);
-    }
-
-    /**
-     * Determines which applications must be validated again when switching between this policy and {@code other}.
-     *
-     * @return the names of those applications, or {@code Optional.empty()} if the change is global and every
-     *     application must be validated again
-     */
-    Optional<Set<String>> judgesOtherwise(RegistryPolicy other) {
-        return claims.equals(other.claims.with(claims.defaults()))
-                        && forbiddenEndpoints.equals(other.forbiddenEndpoints)
-                ? claims.defaults().differences(other.claims.defaults())
-                : Optional.empty();
-    }
-
-    /**
-     * Determines which applications may be affected by switching to the other policy.
-     *
-     * @return the names of those applications, or {@code Optional.empty()} if the change is global and may affect them
-     *     all
-     */
-    Optional<Set<String>> differences(RegistryPolicy other) {
-        Optional<Set<String>> judged = judgesOtherwise(other);
-        if (judged.isEmpty() || !forwarding.equals(other.forwarding)) {
-            return Optional.empty();
-        }
-        Set<String> names = Difference.keys(shared.applications(), other.shared.applications());
-        names.addAll(judged.get());
-        return Optional.of(names);
     }
 
     /**

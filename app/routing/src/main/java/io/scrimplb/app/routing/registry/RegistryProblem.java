@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -72,12 +73,13 @@ public enum RegistryProblem implements ProblemCode {
             "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
             "Correct the CA file on that machine.")),
     FILTERS_INVALID(leftOut(
-            "{source} sets {error}. Its endpoint is left out, because serving it without its"
-                    + " filters could leave the application unprotected.",
-            "Correct the filters, or upgrade this load balancer.")),
-    SETTING_INVALID(ignored(
-            "{source} sets {error}. This load balancer's default is used instead.",
-            "Correct the setting, or upgrade this load balancer.")),
+            "The definition from {source} is refused, because this load balancer cannot read all of the filters"
+                    + " that apply to it.",
+            "Correct the filters in the shared configuration, or upgrade this load balancer.")),
+    RESERVED_FOR_LOGIN(notRouted(
+            "{source} is limited to certain domains or ports, and so cannot use {claim}, which belongs to the"
+                    + " login {login}.",
+            "Run the login service on a machine whose invitation has no limits.")),
     HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
             "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
                     + " that this would affect, so the HSTS header is sent without includeSubDomains.",
@@ -85,12 +87,10 @@ public enum RegistryProblem implements ProblemCode {
     PATH_IS_PATTERN(leftOut(
             "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
             "Use \"{prefix}\" instead.")),
-    PATHS_INVALID(notRouted("{source} claims invalid paths: {paths}.", "Correct the paths.")),
     PATH_RESERVED_FOR_ACME(notRouted(
             "{source} claims {path}, which is reserved because certificate authorities use it to"
                     + " validate domains.",
             "Remove the path, or define it under 'static-backends' on the load balancer.")),
-    DOMAINS_INVALID(notRouted("{source} claims invalid domains: {domains}.", "Correct the domains.")),
     DOMAINS_MISSING(leftOut(
             "{source} offers the application with protocol 'tls' but without domains, so the load"
                     + " balancer cannot tell which connections to send to the application.",
@@ -101,12 +101,6 @@ public enum RegistryProblem implements ProblemCode {
     DOMAINS_NOT_IN_TOKEN(notRouted(
             "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
             "Use another domain or another token.")),
-    DOMAINS_OF_OTHER_TOKEN(notRouted(
-            "{source} claims {domains}, which is reserved by another join token. When two tokens"
-                    + " cover a domain, the one that names it more specifically has priority.",
-            "Join with a token that explicitly lists the domain, or have the other token revoked.")),
-    LISTEN_PORT_INVALID(
-            notRouted("{source} asks for port {port}, which is not a valid port number.", "Correct listen-port.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
             "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
             "Add the port to allowed-listen-ports and run 'scrimp reload' on each load balancer, or choose"
@@ -130,131 +124,38 @@ public enum RegistryProblem implements ProblemCode {
                     + " ({path} > here).",
             "Remove the 'parents' setting from one of these load balancers.")),
 
-    // Invalid names and exceeded limits.
-    APPLICATION_NAME_INVALID(ofMember(
-            "The application with the invalid name '{application}' is left out.",
-            "Use up to 64 letters, digits, dots, underscores and hyphens.")),
-    APPLICATION_NAME_AMBIGUOUS(ofMember(
-            "These applications are left out, because they have the same name and domain but different owners:"
-                    + " {applications}.",
-            "Rename them.")),
-    TOO_MANY_APPLICATIONS(ofMember(
-            "Application {application} is left out, because the limit of {limit} applications has been reached.",
-            "Remove applications that are no longer needed.")),
-    TOO_MANY_TENANT_APPLICATIONS(ofMember(
-            "A member with a join token may have at most {limit} applications, so {count} are left out: {applications}.",
-            "Announce fewer applications.")),
-    NO_ROOM_FOR_APPLICATIONS(
-            ofMember(
-                    "The member offers {count} more applications than the load balancer has room for. These are left"
-                            + " out: {applications}.",
-                    "Announce fewer applications, or raise limits.memory and any container memory limit on the load balancer.")),
-    NO_ROOM_FOR_ENDPOINTS(leftOut(
-            "{source} offers more endpoints than the load balancer has room for, so only {count} are used.",
-            "Announce fewer endpoints.")),
-    NO_ROOM_FOR_DOMAINS(notRouted(
-            "{source} claims more domains than the load balancer has room for, so {domain} and {count} more are"
-                    + " left out.",
-            "Announce fewer domains or paths.")),
-    TOO_MANY_VERSIONS(leftOut(
-            "{source} offers more than {limit} versions, and the additional ones are left out.",
-            "Stop the versions that are no longer needed.")),
-    TOO_MANY_CERTIFICATE_NAMES(error(
-            Subject.APPLICATION,
-            "A domain of {name} has no certificate",
-            "No certificate is ordered for {domain}, because backends with a join token get only a"
-                    + " limited number of certificates, and that limit has been reached.",
-            "Give each backend its own join token, or configure a certificate file.")),
-
     // Conflicts between backends that announce the same application.
-    ENDPOINT_PROTOCOLS_DIFFER(leftOut(
-            "{source} offers the application with several protocols, and only {protocol} is used.",
-            "Give all endpoints of the application the same protocol.")),
-    ENDPOINT_ROUTES_DIFFER(notRouted(
-            "{source} offers the application with different routes for different endpoints, so some"
-                    + " routes are ignored.",
-            "Give all endpoints of the application the same domains, paths and listen-port.")),
-    PROTOCOLS_DIFFER(leftOut(
-            "{source} is left out, because it offers the application as {offered}, but the application is"
-                    + " already served as {protocol}.",
-            "Use the same protocol everywhere.")),
+    PROTOCOLS_DIFFER(notMerged("another protocol", "the same protocol")),
+    ROUTES_DIFFER(notMerged("none of its routes", "the same domains, paths and port")),
+    ROUTES_NOT_IN_TOKEN(
+            notMerged("an invitation that does not allow all of its routes", "an invitation that allows them")),
+    LEVELS_DIFFER(
+            notMerged("another level in the tree, so that filters would run twice or not at all", "the same level")),
     SETTINGS_DIFFER(warning(
             Subject.APPLICATION,
             "A setting of {name} is not applied",
             "{source} sets {settings} differently from {other}. All endpoints of an application"
                     + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
-    FILTERS_DIFFER(leftOut(
-            "{source}{endpoint} is left out, because its filters differ from those of"
-                    + " {other}{other-endpoint}. All endpoints of an application must have the same filters.",
-            "Use the same filters in both definitions, or rename one of the applications.")),
-    CHILD_LACKS_CREDENTIALS(leftOut(
-            "The child load balancer {source} is left out, because the filters of {other} authenticate"
-                    + " clients here, and the child could not authenticate them again.",
-            "Move the authentication from the backends to applications/{name} on the parent, or attach"
-                    + " all backends to the same level.")),
-    CHILD_REPEATS_HEADERS(warning(
-            Subject.APPLICATION,
-            "Headers of {name} may be added twice",
-            "The filters of {other} add headers here, and the child load balancer {source} adds them"
-                    + " again if its backends have the same filters.",
-            "Use 'set' instead of 'add', or attach all backends to the same level.")),
-    APPLICATION_OF_OTHER_OWNER(leftOut(
-            "{source} is left out, because the application belongs to {owner}. Another backend can"
-                    + " add an endpoint only if its join token covers all of the application's domains and ports.",
-            "Give the application its own name and domains, or join with a token that covers all"
-                    + " domains and ports of the existing application.")),
+    FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
             "{name} has no usable version",
             "No version is allowed to receive requests, so clients get 503: {state}.",
             "Start a version that is allowed to receive requests, or promote one.")),
 
-    // An endpoint gets no requests if it lacks the filters that protect its application, such as a password. The report
-    // combines two of the following codes: a cause (PROTECTION_DIFFERS or CONTAINER_*_OLDER) and a remedy
-    // (PROTECTED_UNTIL_*).
-    PROTECTED_UNTIL_PROMOTED(leftOut("", "To apply this version's filters, run 'scrimp promote {name} {version}'.")),
-    PROTECTED_UNTIL_REMOVED(leftOut(
-            "",
-            "If the machines that set the access restrictions are gone for good, lift the"
-                    + " restrictions with 'scrimp remove {name}'.")),
+    // Guards, and routes that are closed.
     PROTECTION_DIFFERS(leftOut(
-            "{source} is left out, because its filters differ from those that protect the"
-                    + " application, so using it could bypass access restrictions.",
-            "Use the same filters, or choose another application name.")),
-    CONTAINER_IS_OLDER(leftOut(
-            "{source} is left out, because its filters differ from the access restrictions that a"
-                    + " newer container set. Those restrictions stay in force even while the newer container"
-                    + " is not running.",
-            "Start the newer container, or recreate the older one so that its filters take effect.")),
-    CONTAINER_SEEMS_OLDER(leftOut(
-            "{source} is left out, because its filters differ from the access restrictions that a"
-                    + " newer container set. Those restrictions stay in force even while the newer container"
-                    + " is not running.",
-            "Start the newer container. To use the other container instead, recreate it, but first"
-                    + " check its machine's clock, which decides which container counts as newer.")),
-    CLOSED_APPLICATION_GONE(closed("Define the application again, or")),
-    CLOSED_DEFINITION_INVALID(closed("Correct or confirm the definition, or delete it and")),
-    ROUTE_WAS_PROTECTED(notRouted(
-            "The route {route} answers 503, so that no other application serves it unprotected."
-                    + " Its own application is gone, and had either access restrictions or an"
-                    + " unreadable definition.",
-            "")),
-    ROUTE_DEFINITION_INVALID(notRouted(
-            "The route {route} answers 503, because its definition is invalid or is waiting for confirmation.", "")),
-    ROUTE_DOMAIN_UNREADABLE(notRouted(
-            "A domain in the definition could not be read, so it is unclear which site the"
-                    + " definition should protect. As a precaution, clients get 503 on every site that it"
-                    + " might refer to ({sites}).",
-            "")),
-    TOO_MANY_CLOSED_PATHS(warning(
-                    Subject.APPLICATION,
-                    "The paths of {name} would not stay protected during an outage",
-                    "The load balancer cannot reserve any more protected paths. During an outage of"
-                            + " {applications}, another application could therefore serve those paths without their"
-                            + " access restrictions.",
-                    "To make room, run 'scrimp remove' for applications that are gone.")
-            .withCondition("unrecorded")),
+            "{source} is left out, because it lacks the access filters with which {url} was served for {holder}.",
+            "Give it the same filters. Or stop the protected definition, and then run 'scrimp remove {url}'.")),
+    TOO_MANY_GUARDS(notRouted(
+            "The definition is refused, because the load balancer already guards {limit} protected routes.",
+            "Run 'scrimp remove' for applications that are gone.")),
+    CLOSED_APPLICATION_GONE(closed(
+            "it was served with access filters",
+            "Define the application again, or run 'scrimp remove {url}' to open the route.")),
+    CLOSED_DEFINITION_INVALID(closed(
+            "its definition is refused or is waiting for confirmation", "Correct, confirm or delete the definition.")),
     PORT_OPEN_TO_ALL(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",
@@ -289,38 +190,15 @@ public enum RegistryProblem implements ProblemCode {
             "The setting plain-http needs port {port}, which the join token does not allow, so clients are"
                     + " redirected to https.",
             "Use a token that allows this port.")),
-    PLAIN_HTTP_NOT_ALLOWED(ignored(
-            "The setting plain-http needs port {port}, which is not in allowed-listen-ports, so clients are"
-                    + " redirected to https.",
-            "Allow the port on the load balancer.")),
-    PLAIN_HTTP_EXPOSES_LOGIN(ignored(
-            "The setting plain-http is ignored, because the operator protects this application"
-                    + " with a login or password, which would be sent in clear text. Clients are"
-                    + " redirected to https.",
-            "Remove plain-http.")),
-    PLAIN_HTTP_ON_SHARED_HOST(ignored(
-            "The setting plain-http does not apply to {domains}, because another owner also has an"
-                    + " application there. Clients are redirected to https.",
-            "Give the application its own domain.")),
 
     // Reasons why a requested route is not granted; see Obstacle.
     ROUTE_TAKEN(lostClaim(
-            "application {holder} claimed it first.",
+            "application {holder} takes precedence there.",
             "Give one of the two applications another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
-            "that route is reserved for the protected application {holder}.",
-            "Use another domain or path, or run 'scrimp remove {holder}' if that application is gone.")),
-    ROUTE_WAITS_FOR_STARTUP(lostClaim(
-            "this load balancer has just started, and briefly keeps routes free for the operator's"
-                    + " own backends (those with the cluster-secret).",
-            "Wait a few seconds.")),
+            "it lacks the access filters with which that route was served for {holder}, so clients get 503.",
+            "Protect the application, or run 'scrimp remove {url}' to open the route.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
-    ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
-    HOST_OF_LOGIN(
-            lostClaim("that host is used by the login {login}.", "Use a backend whose invitation has no limits.")),
-    HOST_OF_OTHER_OWNER(lostClaim(
-            "application {holder} of {owner} already uses {route}.",
-            "To share the host, join with a token that explicitly lists {host}.")),
     HOST_PASSED_THROUGH(lostClaim(
             "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),
     HOST_SERVED_BY_HTTP(
@@ -331,8 +209,6 @@ public enum RegistryProblem implements ProblemCode {
             "the name server of this load balancer uses that port (dns.address).", "Use another listen-port.")),
     PORT_RESERVED_FOR_HTTP3(lostClaim(
             "HTTP/3 uses the UDP port of each https listener.", "Use another listen-port, or turn off http3.")),
-    PORT_NEEDED_FOR_HTTP3(
-            lostClaim("application {holder} uses the UDP port that HTTP/3 would need.", "Use another listen-port.")),
 
     // Reasons why 'scrimp add' refuses an application.
     ADD_NAME_TAKEN(notAdded(
@@ -342,8 +218,6 @@ public enum RegistryProblem implements ProblemCode {
     ADD_ROUTE_TAKEN(notAdded(
             "The application {holder} already serves {route}.",
             "Choose another domain or path, or remove that application.")),
-    ADD_CONSOLE_DOMAIN(notAdded("{domain} is the domain of the console.", "Choose another domain.")),
-    ADD_PORT_TAKEN(notAdded("Port {port} is in use by another application.", "Choose another port.")),
     ADD_SAME_PORT(notAdded(
             "The application and the load balancer cannot both use port {port} on the same machine.",
             "Change one of the two ports.")),
@@ -397,10 +271,9 @@ public enum RegistryProblem implements ProblemCode {
      * @param details the arguments for the problem's message template, not including the list of routes
      */
     record Obstacle(RegistryProblem code, List<Object> details) {
-        Problem toProblem(String application, String routes) {
-            return code.about(
-                    application,
-                    Stream.concat(Stream.of(routes), details.stream()).toArray());
+        Problem toProblem(List<Route> routes) {
+            return code.of(Stream.concat(Stream.of(Findings.listed(routes)), details.stream())
+                    .toArray());
         }
     }
 
@@ -435,10 +308,6 @@ public enum RegistryProblem implements ProblemCode {
         return error(Subject.APPLICATION, "A setting of {name} is not applied", message, hint);
     }
 
-    private static Definition ofMember(String message, String hint) {
-        return error("member", "Applications of {name} are not served", message, hint);
-    }
-
     private static Definition lockedOut(String message, String hint) {
         return error(Subject.APPLICATION, "Clients cannot log in to {name}", message, hint);
     }
@@ -447,14 +316,15 @@ public enum RegistryProblem implements ProblemCode {
         return error(Subject.APPLICATION, "{name} cannot be added", message, hint);
     }
 
-    /**
-     * Defines a warning that an application's routes are blocked. Its message is left empty, because it is combined
-     * with another problem that gives the cause.
-     *
-     * @param remedy the start of the hint, which continues with "run 'scrimp remove ...'"
-     */
-    private static Definition closed(String remedy) {
-        String hint = remedy + " run 'scrimp remove {name}' to let other applications receive its requests.";
-        return warning(Subject.APPLICATION, "{name} stays closed", "", hint).withCondition(Problem.CLOSED);
+    private static Definition notMerged(String difference, String remedy) {
+        return leftOut(
+                "{source} is left out, because it has the same name as {other}, but " + difference + ".",
+                "Use another name, or " + remedy + ".");
+    }
+
+    private static Definition closed(String reason, String hint) {
+        String message = "{url} answers 503 instead of reaching {other}, because " + reason + ".";
+        return warning(Subject.APPLICATION, "{name} stays closed", message, hint)
+                .withCondition(Problem.CLOSED);
     }
 }

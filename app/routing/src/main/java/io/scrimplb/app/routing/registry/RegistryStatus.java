@@ -12,14 +12,14 @@ import java.util.Map;
  * @param applications the applications, sorted by name
  * @param leases the servers registered without a backend process, sorted by ID
  * @param problems the problems, sorted by subject
- * @param ownSettings the settings that applications define themselves, keyed by application name
+ * @param definitions the definition that supplies each application's settings, keyed by application name
  */
 public record RegistryStatus(
         List<MemberStatus> members,
         List<ApplicationStatus> applications,
         List<LeaseStatus> leases,
         List<Problem> problems,
-        Map<String, OwnSettings> ownSettings) {
+        Map<String, Definition> definitions) {
     public static final RegistryStatus EMPTY = new RegistryStatus(List.of(), List.of(), List.of(), List.of(), Map.of());
 
     public RegistryStatus {
@@ -27,16 +27,8 @@ public record RegistryStatus(
         applications = List.copyOf(applications);
         leases = List.copyOf(leases);
         problems = List.copyOf(problems);
-        ownSettings = Map.copyOf(ownSettings);
+        definitions = Map.copyOf(definitions);
     }
-
-    /**
-     * An application's own settings, excluding defaults and operator overrides.
-     *
-     * @param member the handle of the member that announced them, or {@code static}
-     * @param text the settings as a JSON object
-     */
-    public record OwnSettings(String member, String text) {}
 
     /** Returns whether any application has an endpoint. */
     public boolean hasEndpoints() {

@@ -1,89 +1,106 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
-import java.util.List;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A source of application definitions: the configuration, a cluster member or a lease. A lease represents a server that
- * was registered through the admin API. Immutable.
+ * The member, lease or configuration from which a load balancer has a definition.
+ *
+ * @param handle the unique name in the spec and the status. A member's handle changes when its process restarts
+ * @param machine the machine's name, which survives restarts; empty for a lease or a shared document
+ * @param claims the domains and ports that the definitions may use
+ * @param facts the credential and the address that the connection proves
+ * @param address the address that the source reports for itself, which has not been verified
+ * @param advertised the announced address of the applications, or null to use {@code address}
+ * @param forgottenAt when an absent member's definitions will be dropped; null while they are in use
  */
-sealed interface Source permits Source.Configuration, Source.Announcer {
+public record Source(
+        Kind kind,
+        String handle,
+        String machine,
+        Claims claims,
+        MemberFacts facts,
+        @Nullable InetAddress address,
+        @Nullable String advertised,
+        TunnelMode tunnel,
+        Presence presence,
+        @Nullable Instant forgottenAt) {
 
-    /** Returns the unique name under which the source appears in the spec and in the status. */
-    String handle();
+    /** The rights and the address of this load balancer's own applications. */
+    public static final MemberFacts OWN = new MemberFacts(Claims.UNLIMITED, IpLiteral.parse("127.0.0.1"));
 
-    /**
-     * The static backends from the configuration file and the shared configuration. They are exempt from permission
-     * checks.
-     *
-     * @param complete false if some backends may be missing from the list. A missing backend then keeps its routes
-     * @param unreadable {@linkplain Application#closed placeholders} that block the URLs of backends with unreadable
-     *     settings, so that no other application gets those requests
-     */
-    record Configuration(List<StaticBackend> backends, boolean complete, List<Application> unreadable)
-            implements Source {
-        static final Configuration EMPTY = new Configuration(List.of(), true, List.of());
-
-        @Override
-        public String handle() {
-            return Offer.STATIC;
-        }
-
-        /**
-         * Returns a static backend's key in {@link ClosedPaths}. Separate keys let each backend be updated
-         * independently.
-         */
-        static String handleOf(String backend) {
-            return Offer.STATIC + '/' + backend;
-        }
+    public enum Kind {
+        /** The load balancer's {@code static-backends}, which may use any port, domain and address. */
+        STATIC,
+        MEMBER,
+        LEASE
     }
 
-    /**
-     * A source that announces applications: a cluster member or a lease. Announced applications are checked against the
-     * source's token, the operator's policy and the quotas.
-     */
-    sealed interface Announcer extends Source permits Lease, MemberSource {
-        /** Returns the address that the member or lease reports for itself, which has not been verified. */
-        @Nullable
-        InetAddress address();
-
-        /** Returns the latest announcement, or null if there has been none. */
-        @Nullable
-        Announcement announcement();
-
-        /** Returns this source's verified rights and address, or null if it has not announced anything yet. */
-        @Nullable
-        MemberFacts facts();
-
-        /** Returns whether this is a backend that has left the cluster, so that its announcement may be out of date. */
-        default boolean isAway() {
-            return false;
-        }
+    public enum Presence {
+        PRESENT,
+        /** The member does not answer. */
+        SUSPECTED,
+        /** The member has announced that it is shutting down. */
+        LEAVING,
+        /** The member has left the cluster. Its endpoints are used while they answer. */
+        ABSENT,
+        /** The member has been absent for so long that its endpoints are no longer used. */
+        LOST
     }
 
-    record Lease(LeasedEndpoint endpoint) implements Announcer {
-        @Override
-        public String handle() {
-            return endpoint.id();
-        }
+    /** @param machine this load balancer's name, or empty for the shared configuration */
+    public static Source ofStaticBackends(String machine) {
+        return new Source(
+                Kind.STATIC,
+                EndpointSpec.STATIC_MEMBER,
+                machine,
+                Claims.UNLIMITED,
+                OWN,
+                null,
+                null,
+                TunnelMode.OFF,
+                Presence.PRESENT,
+                null);
+    }
 
-        @Override
-        public InetAddress address() {
-            return endpoint.address();
-        }
+    public static Source ofLease(String id, InetAddress address, MemberFacts facts) {
+        return new Source(
+                Kind.LEASE,
+                id,
+                "",
+                facts.claims(),
+                facts,
+                address,
+                address.getHostAddress(),
+                TunnelMode.OFF,
+                Presence.PRESENT,
+                null);
+    }
 
-        @Override
-        public Announcement announcement() {
-            return new Announcement(0, address().getHostAddress(), List.of(endpoint.application()));
-        }
+    public boolean isAbsent() {
+        return presence == Presence.ABSENT || presence == Presence.LOST;
+    }
 
-        @Override
-        public MemberFacts facts() {
-            return endpoint.facts();
-        }
+    Source withClaims(Claims narrower) {
+        return new Source(kind, handle, machine, narrower, facts, address, advertised, tunnel, presence, forgottenAt);
+    }
+
+    /** Returns whether the credential is limited to certain domains or ports. */
+    boolean isLimited() {
+        return !claims.allowsAllRoutes();
+    }
+
+    /** Returns whether the credential allows receiving the traffic of a route. */
+    public boolean allows(Route route) {
+        return route.kind().takesWholePort()
+                ? claims.allowsWholePort(route.port())
+                : claims.allowsPort(route.port()) && claims.allowsDomain(route.host());
     }
 }

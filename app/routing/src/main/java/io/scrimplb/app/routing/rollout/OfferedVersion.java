@@ -5,7 +5,6 @@ import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;
 import java.util.Comparator;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
@@ -16,15 +15,9 @@ import java.util.function.BinaryOperator;
  * @param endpoints the number of endpoints, or 0 if this load balancer cannot reach any
  * @param compatibleWith additional versions that may serve alongside this version
  * @param settings the rollout settings
- * @param leftOutAfter present if this version is blocked because it changes the access filters. To unblock it, an
- *     operator must approve it after this time; see {@link RolloutState#decidedAt}
  */
 public record OfferedVersion(
-        ApplicationVersion version,
-        int endpoints,
-        List<VersionRange> compatibleWith,
-        RolloutSettings settings,
-        OptionalLong leftOutAfter) {
+        ApplicationVersion version, int endpoints, List<VersionRange> compatibleWith, RolloutSettings settings) {
     /**
      * Sorts rollout settings from most to least cautious. When a version's endpoints disagree, the most cautious
      * settings win.
@@ -36,12 +29,6 @@ public record OfferedVersion(
 
     public OfferedVersion {
         compatibleWith = List.copyOf(compatibleWith);
-    }
-
-    /** Creates a version that may serve without an operator's approval. */
-    public OfferedVersion(
-            ApplicationVersion version, int endpoints, List<VersionRange> compatibleWith, RolloutSettings settings) {
-        this(version, endpoints, compatibleWith, settings, OptionalLong.empty());
     }
 
     /**
@@ -71,26 +58,18 @@ public record OfferedVersion(
         return endpoints == 0;
     }
 
-    boolean isLeftOut(RolloutState state) {
-        return leftOutAfter.isPresent() && !state.isAskedFor(version, leftOutAfter.getAsLong());
-    }
-
     /**
-     * Combines two entries for the same version by adding up their endpoints. Endpoints that await an operator's
-     * approval are not added to endpoints that can already serve.
+     * Combines two entries for the same version by adding up their endpoints.
      */
     private OfferedVersion join(OfferedVersion other) {
-        if (leftOutAfter.isPresent() != other.leftOutAfter.isPresent()) {
-            return leftOutAfter.isPresent() ? other : this;
-        }
+
         return new OfferedVersion(
                 version,
                 endpoints + other.endpoints,
                 compatibleWith.stream().filter(other.compatibleWith::contains).toList(),
                 settings.equals(other.settings)
                         ? settings
-                        : BinaryOperator.minBy(CAUTIOUS).apply(settings, other.settings),
-                leftOutAfter);
+                        : BinaryOperator.minBy(CAUTIOUS).apply(settings, other.settings));
     }
 
     /**

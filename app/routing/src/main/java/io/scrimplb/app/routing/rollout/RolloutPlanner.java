@@ -63,7 +63,6 @@ final class RolloutPlanner {
             together.forEach(version -> all.computeIfAbsent(version, v -> OfferedVersion.elsewhere(v, together)));
         }
         ApplicationVersion current = all.values().stream()
-                .filter(one -> !one.isLeftOut(state))
                 .map(OfferedVersion::version)
                 .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
                 .min(heirs(state, before, servedElsewhere))
@@ -160,11 +159,7 @@ final class RolloutPlanner {
         Mark mark = state.mark(other.version()).orElse(null);
         if (mark != null && mark.kind() == Mark.Kind.ROLLED_BACK) {
             keep(other, Role.ROLLED_BACK, "gets no requests, because " + mark.why());
-        } else if (other.isLeftOut(state)) {
-            keep(
-                    other,
-                    state.isReplaced(other.version()) ? Role.REPLACED : Role.WAITING,
-                    "waits until you promote it, because its filters differ from those that protect the application");
+
         } else if (other.version().equals(current)) {
             admitted.add(other);
         } else if (mark != null && mark.kind() == Mark.Kind.REPLACED) {

@@ -72,11 +72,7 @@ final class ActiveConfigTest {
             }
         };
         control = new ControlLoop(
-                new Registry(
-                        TestCluster.policy(List.of()),
-                        Clock.systemUTC(),
-                        TestCluster.NO_CERTIFICATES,
-                        TestCluster.HEAP),
+                new Registry("lb", TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
                 output,
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());

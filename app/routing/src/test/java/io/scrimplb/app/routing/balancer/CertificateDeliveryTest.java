@@ -19,8 +19,8 @@ class CertificateDeliveryTest {
     void certificatesAreDeliveredWhenTheProxyUsesThemAndNotBefore() throws Exception {
         Semaphore swaps = new Semaphore(1);
         CountDownLatch applying = new CountDownLatch(2);
-        Registry registry = new Registry(
-                TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
+        Registry registry =
+                new Registry("lb", TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES);
         try (ControlLoop control = new ControlLoop(
                 registry,
                 spec -> {

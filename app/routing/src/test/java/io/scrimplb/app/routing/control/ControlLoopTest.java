@@ -75,8 +75,7 @@ class ControlLoopTest {
     private ControlLoop start(
             Function<ProxySpec, List<SpecProblem>> proxy, Duration swapInterval, Duration retryInterval) {
         Clock clock = new AdjustedClock(Clock.systemUTC(), ahead::get);
-        Registry registry =
-                new Registry(TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
+        Registry registry = new Registry("lb", TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES);
         ControlOutput output = new ControlOutput() {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {

@@ -76,7 +76,7 @@ class LeaseServiceTest {
                 usual.forwarding(),
                 usual.forbiddenEndpoints());
         control = new ControlLoop(
-                new Registry(policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES, TestCluster.HEAP),
+                new Registry("lb", policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
                 new ControlOutput() {
                     @Override
                     public List<SpecProblem> apply(ProxySpec spec) {
@@ -100,7 +100,7 @@ class LeaseServiceTest {
         return new LeaseService(
                 control,
                 proxy.healthChecks(),
-                new LeaseTable(files, mark, peers, roster, () -> HERE, worker, TestCluster.HEAP),
+                new LeaseTable(files, mark, peers, roster, () -> HERE, worker, 2L << 30),
                 peers);
     }
 

@@ -66,26 +66,8 @@ class RegistryClockTest {
 
         set(cluster.registry, step);
 
-        cluster.pass(ReachabilityChecks.INTERVAL);
+        cluster.pass(Registry.CHECK_INTERVAL);
         assertThat(cluster.registry.endpointsToCheck()).containsExactly(cluster.endpoint("web1"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PT72H", "-PT72H"})
-    void membersWithJoinTokensWaitNoLonger(String step) {
-        cluster.limited("web1", CLAIMS, http("blog", "blog.test"));
-        Registry next = cluster.restarted();
-        next.view(cluster.currentView());
-        set(next, step);
-        cluster.joinBackends("silent");
-        next.view(cluster.currentView());
-        cluster.announceTo(next, "web1", CLAIMS, http("blog", "blog.test"));
-        assertThat(next.spec().routes()).isEmpty();
-
-        cluster.clock.advance(Registry.LIMITED_WAIT);
-        next.expire();
-
-        assertThat(next.spec().routes()).hasSize(1);
     }
 
     @ParameterizedTest

@@ -77,10 +77,7 @@ class RegistryClusterEventsTest {
             return cluster.clock.instant();
         };
         Registry registry = new Registry(
-                TestCluster.policy(List.of()),
-                clock.withZone(ZoneOffset.UTC),
-                TestCluster.NO_CERTIFICATES,
-                TestCluster.HEAP);
+                "lb", TestCluster.policy(List.of()), clock.withZone(ZoneOffset.UTC), TestCluster.NO_CERTIFICATES);
         registry.view(cluster.currentView());
         assertThat(registry.spec().routes()).isEmpty();
         cluster.announceTo(registry, "web1", Claims.UNLIMITED, http("blog"));
@@ -145,7 +142,7 @@ class RegistryClusterEventsTest {
         assertThat(cluster.registry.checked(cluster.endpoint("web2"), true)).isFalse();
         assertThat(cluster.endpoints("blog")).containsExactly("web2");
 
-        cluster.pass(ReachabilityChecks.INTERVAL);
+        cluster.pass(Registry.CHECK_INTERVAL);
         assertThat(cluster.registry.endpointsToCheck()).hasSize(2);
         assertThat(cluster.registry.checked(cluster.endpoint("web1"), true)).isTrue();
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
@@ -159,7 +156,7 @@ class RegistryClusterEventsTest {
 
         assertThat(cluster.registry.checked(before, false)).isFalse();
         cluster.announceAt("web1", "10.0.7.7", http("blog"), http("news"));
-        cluster.pass(ReachabilityChecks.INTERVAL);
+        cluster.pass(Registry.CHECK_INTERVAL);
         assertThat(cluster.registry.endpointsToCheck()).isEmpty();
     }
 
@@ -194,7 +191,6 @@ class RegistryClusterEventsTest {
         assertThat(cluster.problems()).noneMatch(problem -> problem.contains("web1"));
 
         cluster.nextRun("web1", http("blog"));
-        cluster.pass(RetainedOffers.OVERLAP);
         assertThat(cluster.endpoints("blog")).containsExactly("web1");
     }
 
@@ -250,7 +246,7 @@ class RegistryClusterEventsTest {
     void aMissingBackendIsAProblemUntilItReturns() {
         cluster.leaveAll();
         assertThat(cluster.problems()).isEmpty();
-        cluster.pass(MemberSource.MISSING_AFTER);
+        cluster.pass(KnownMember.MISSING_AFTER);
         assertThat(cluster.problems())
                 .hasSize(2)
                 .allMatch(problem -> problem.contains(
@@ -265,7 +261,6 @@ class RegistryClusterEventsTest {
         cluster.pass(Duration.ofSeconds(30));
         assertThat(events(cluster.joinBackends("web1"))).containsExactly("BACKEND join");
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
-        cluster.pass(RetainedOffers.OVERLAP);
         assertThat(cluster.endpoints("blog")).containsExactly("web1");
         cluster.joinBackends("web2");
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
@@ -348,8 +343,7 @@ class RegistryClusterEventsTest {
 
     @Test
     void nothingIsSettledBeforeTheFirstView() {
-        Registry fresh = new Registry(
-                TestCluster.policy(List.of()), cluster.clock, TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
+        Registry fresh = new Registry("lb", TestCluster.policy(List.of()), cluster.clock, TestCluster.NO_CERTIFICATES);
         assertThat(fresh.settled()).isFalse();
         assertThat(fresh.view(cluster.currentView()).changed()).isTrue();
     }

@@ -15,7 +15,6 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -121,24 +120,6 @@ final class RegistryEndpointsTest {
         assertThat(endpoints())
                 .extracting(one -> one.member().replaceFirst("-.*", ""))
                 .containsExactly("host", "neighbour");
-    }
-
-    @Test
-    void theLimitOfATokenCountsEndpointsAndNewOnesPushNothingOut() {
-        Application shop = http("shop", "shop.test");
-        cluster.limited("a", TOKEN, BLOG, shop);
-
-        cluster.limited(
-                "a",
-                TOKEN,
-                Stream.concat(Stream.of(ports(BLOG, 150)), Stream.of(shop)).toArray(Application[]::new));
-
-        assertThat(endpoints()).hasSize(ApplicationQuota.APPLICATIONS_PER_LIMITED_MEMBER - 1);
-        assertThat(cluster.upstreamAt("shop.test").endpoints()).hasSize(1);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("more endpoints than the load balancer has room for");
     }
 
     @Test

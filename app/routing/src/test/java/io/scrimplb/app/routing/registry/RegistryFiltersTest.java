@@ -7,7 +7,6 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -97,7 +96,6 @@ final class RegistryFiltersTest {
         cluster.backend("a", vault(ALLOW)).backend("other", vault(OPEN));
 
         cluster.leave("a");
-        cluster.pass(RetainedOffers.OVERLAP.plus(Duration.ofSeconds(1)));
         assertThat(served()).isEqualTo("[a] AllowSpec");
 
         cluster.nextRun("a", vault(DENY));

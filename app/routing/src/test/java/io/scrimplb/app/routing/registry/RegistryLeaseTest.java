@@ -52,13 +52,13 @@ class RegistryLeaseTest {
     void anEndpointVanishesWithItsLeaseAndTheRoutesAreRememberedForAWhile() {
         String id = announce(Claims.UNLIMITED, "10.1.0.1", "10.1.0.1", http("blog", "blog.test"));
 
-        assertThat(cluster.registry.leaseEnded(id, false)).isTrue();
+        assertThat(cluster.registry.leaseEnded(id)).isTrue();
         assertThat(cluster.endpoints("blog")).isEmpty();
         assertThat(cluster.registry.status().leases()).isEmpty();
 
         cluster.pass(Duration.ofMinutes(10));
         assertThat(cluster.routes()).isEmpty();
-        assertThat(cluster.registry.leaseEnded(id, false)).isFalse();
+        assertThat(cluster.registry.leaseEnded(id)).isFalse();
     }
 
     @Test
@@ -83,18 +83,6 @@ class RegistryLeaseTest {
                 .contains("claims bank.test, which its join token does not allow");
     }
 
-    /** Operators have to find the other problems. */
-    @Test
-    void manyServersWithOneTokenReportOnlySomeProblems() {
-        String last = "";
-        for (int i = 0; i < 100; i++) {
-            last = announce(EXAMPLE_COM, "10.1.0.1", "10.1.0.1", http("app" + i, "bank.test"));
-        }
-
-        assertThat(cluster.problems()).hasSize(ProblemFinder.MAX_PROBLEMS_PER_TENANT);
-        assertThat(status(last).problems()).as("what the server itself is told").isNotEmpty();
-    }
-
     @Test
     void addressesOfTheLoadBalancerAndOfCloudServicesAreRefused() {
         for (String address : List.of("127.0.0.1", TestCluster.OWN_HOST, "169.254.169.254", "fd00:ec2::254")) {
@@ -107,7 +95,7 @@ class RegistryLeaseTest {
                     .singleElement()
                     .asString()
                     .contains("is left out. Hint: Check address and application-port");
-            cluster.registry.leaseEnded(id, false);
+            cluster.registry.leaseEnded(id);
         }
     }
 
@@ -136,22 +124,6 @@ class RegistryLeaseTest {
                 .findFirst()
                 .orElseThrow();
         return upstream.health().check();
-    }
-
-    @Test
-    void afterARestartOfTheLoadBalancerTheyAreServedWithoutAPause() {
-        LeasedEndpoint blog = new LeasedEndpoint(
-                "blog@10.1.0.1:3000~1",
-                TestCluster.address("10.1.0.1"),
-                http("blog", "blog.example.com"),
-                new MemberFacts(EXAMPLE_COM, Optional.of(TestCluster.address("10.1.0.1"))));
-        Registry restarted = cluster.restarted();
-        restarted.restoreLeased(List.of(blog));
-        assertThat(restarted.spec().routes()).hasSize(1);
-
-        restarted.view(cluster.currentView());
-
-        assertThat(restarted.spec().routes()).hasSize(1);
     }
 
     @Test

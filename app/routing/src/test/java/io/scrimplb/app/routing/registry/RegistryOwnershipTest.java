@@ -72,25 +72,6 @@ class RegistryOwnershipTest {
         assertThat(cluster.problems()).isEmpty();
     }
 
-    @Test
-    void aMemberThatKeepsChangingItsApplicationsPushesOutNothingRememberedOfOthers() {
-        Claims other = token("*.other.example.com");
-        cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("tenant", other, http("own", "a.other.example.com"));
-        cluster.leave("web", "tenant");
-        for (int round = 0; round < 60; round++) {
-            Application[] applications = new Application[100];
-            for (int i = 0; i < applications.length; i++) {
-                applications[i] = http("r" + round + "-" + i, "r" + round + "-" + i + ".example.com");
-            }
-            applications[0] = http("evil", "shop.example.com", "a.other.example.com");
-            cluster.limited("guest", EXAMPLE_COM, applications);
-        }
-        assertThat(cluster.routes())
-                .contains("8080 shop.example.com / shop", "8080 a.other.example.com / own")
-                .hasSizeLessThan(ApplicationQuota.MAX_LIMITED_APPLICATIONS / 4 + 110);
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"api.example.com", "*.eu.example.com"})
     void aTokenThatNamesTheHostGivesIt(String named) {

@@ -306,28 +306,6 @@ class RegistryRoutingTest {
     }
 
     @Test
-    void theNumberOfApplicationsIsBoundedAndRememberedOnesMakeRoom() {
-        for (int backend = 0; backend < 6; backend++) {
-            Application[] many = new Application[1_000];
-            for (int i = 0; i < many.length; i++) {
-                many[i] = http("app-" + backend + "-" + i, "h" + i + "-" + backend);
-            }
-            cluster.backend("web" + backend, many);
-        }
-        assertThat(cluster.registry.status().applications()).hasSize(ApplicationTable.MAX_APPLICATIONS);
-        assertThat(cluster.problems()).anyMatch(p -> p.contains("the limit of 5000 applications"));
-
-        cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
-        assertThat(cluster.endpoints("legacy"))
-                .as("static backends do not count")
-                .containsExactly("static");
-
-        cluster.announce("web0");
-        cluster.announce("web5", http("app-5-0", "h0-5"));
-        assertThat(cluster.endpoints("app-5-0")).containsExactly("web5");
-    }
-
-    @Test
     @Tag(Part.FLOODS)
     void aHundredApplicationsOnEachOfThreeHundredMembersAreServed() {
         Application[] hundred = new Application[100];

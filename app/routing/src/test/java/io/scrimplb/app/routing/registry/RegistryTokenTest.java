@@ -180,7 +180,7 @@ class RegistryTokenTest {
         List<Map.Entry<Integer, String>> places = new ArrayList<>();
         for (ListenerSpec listener : spec.listeners()) {
             if (listener instanceof TcpListenerSpec tcp && tcp.upstream().equals(upstream)) {
-                places.add(Map.entry(Integer.parseInt(tcp.name()), RouteSet.NO_HOST));
+                places.add(Map.entry(Integer.parseInt(tcp.name()), ""));
             }
         }
         spec.routes().stream()

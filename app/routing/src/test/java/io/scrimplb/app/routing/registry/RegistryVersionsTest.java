@@ -111,7 +111,6 @@ class RegistryVersionsTest {
 
         decide(RolloutAction.PROMOTE, "3.0.0");
         cluster.registry.spec();
-        cluster.pass(RetainedOffers.OVERLAP);
         assertThat(cluster.routes()).containsExactly("8080 shop.test / shop", "8080 shop.test /search catalog");
     }
 

@@ -42,8 +42,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A registry with a simulated cluster. Members are called by name; their addresses are 10.0.0.n. */
 public final class TestCluster {
-    /** For applications; more than any test needs. */
-    public static final long HEAP = 2L << 30;
 
     public static final int DEFAULT_PORT = 8080;
     /** The default of allowed-listen-ports. */
@@ -58,6 +56,13 @@ public final class TestCluster {
 
     public final TestClock clock = new TestClock();
     public final Registry registry;
+
+    /** Every change to the guards, as it would be saved and replicated. */
+    public final List<Guard> guards = new ArrayList<>();
+
+    RegistryPolicy policyInForce;
+
+    private int documentChanges;
     private Duration wallClockSteps = Duration.ZERO;
     private final Map<String, Member> everSeen = new HashMap<>();
     private final Map<String, Member> present = new LinkedHashMap<>();
@@ -72,32 +77,12 @@ public final class TestCluster {
     }
 
     public TestCluster(List<String> allowedDomains) {
-        this(allowedDomains, new ApplicationQuota(HEAP, 2));
-    }
-
-    TestCluster(List<String> allowedDomains, ApplicationQuota quota) {
-        this(allowedDomains, quota, Registry.LIMITED_WAIT);
-    }
-
-    private TestCluster(List<String> allowedDomains, ApplicationQuota quota, Duration uptime) {
-        registry = new Registry(
-                policy(allowedDomains), clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses, quota);
+        policyInForce = policy(allowedDomains);
+        registry = new Registry("lb", policyInForce, clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses);
+        registry.onGuardsChanged(guards::addAll);
         self = member("lb", Role.LOAD_BALANCER);
         present.put("lb", self);
         see();
-        pass(uptime);
-    }
-
-    /** Returns a cluster whose load balancer still withholds the routes of tenants. */
-    static TestCluster justStarted() {
-        return new TestCluster(List.of(), new ApplicationQuota(HEAP, 2), Duration.ZERO);
-    }
-
-    /** Loads the claims and closed paths that the load balancer of {@code before} would have saved. */
-    TestCluster withStateOf(TestCluster before) {
-        registry.restoreClaims(before.registry.plan().claimsToSave().get());
-        registry.mergeClosedPaths(before.registry.closedPaths());
-        return this;
     }
 
     public static RegistryPolicy policy(List<String> allowedDomains) {
@@ -213,19 +198,12 @@ public final class TestCluster {
 
     /** A registry without members. */
     public static Registry registry(Clock clock, LongSupplier nanoTime) {
-        return new Registry(
-                policy(List.of()), clock, nanoTime, NO_CERTIFICATES, Set::of, new ApplicationQuota(HEAP, 2));
+        return new Registry("lb", policy(List.of()), clock, nanoTime, NO_CERTIFICATES, Set::of);
     }
 
     /** The registry of a load balancer that has just started. */
     Registry restarted() {
-        return new Registry(
-                policy(List.of()),
-                clock,
-                this::nanoTime,
-                NO_CERTIFICATES,
-                () -> hostAddresses,
-                new ApplicationQuota(HEAP, 2));
+        return new Registry("lb", policy(List.of()), clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses);
     }
 
     void announceTo(Registry other, String name, Claims claims, Application... applications) {
@@ -306,10 +284,29 @@ public final class TestCluster {
         documents.replaceAll((name, text) -> text.replace('\'', '"'));
         SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
         assertThat(read.problems()).isEmpty();
-        registry.policy(policy(read.config(), Map.of()));
+        SharedConfig config = read.config();
+        long stamp = clock.millis() + ++documentChanges;
+        Map<String, Long> stamps = new HashMap<>();
+        Stream.concat(policyInForce.shared().overrideStamps().keySet().stream(), texts.keySet().stream())
+                .forEach(name -> stamps.put(name, stamp));
+        policyInForce = policy(new SharedConfig(
+                config.defaults(),
+                config.applications(),
+                config.members(),
+                config.staticBackends(),
+                config.acmeEmail(),
+                stamps));
+        registry.policy(policyInForce);
     }
 
-    static RegistryPolicy policy(SharedConfig config, Map<String, Set<String>> scaled) {
+    /** Runs {@code scrimp remove} on a machine. */
+    public void remove(String machine, String nameOrUrl) {
+        List<Guard> removals = registry.removals(member(machine), nameOrUrl).orElseThrow();
+        guards.addAll(removals);
+        registry.mergeGuards(removals);
+    }
+
+    static RegistryPolicy policy(SharedConfig config) {
         RegistryPolicy plain = policy(List.of());
         ClaimPolicy claims = new ClaimPolicy(
                 LISTEN_PORTS,
@@ -360,6 +357,7 @@ public final class TestCluster {
     }
 
     public void pass(Duration time) {
+        registry.plan();
         clock.advance(time);
         registry.expire();
     }
@@ -415,7 +413,11 @@ public final class TestCluster {
                 .filter(u -> u.name().equals(upstream))
                 .findFirst()
                 .map(UpstreamSpec::endpoints)
-                .orElseThrow(() -> new AssertionError("no upstream " + upstream))
+                .or(() -> registry.status().applications().stream()
+                        .filter(refused -> refused.name().equals(upstream))
+                        .findAny()
+                        .map(refused -> List.of()))
+                .orElseThrow(() -> new AssertionError("no application " + upstream))
                 .stream()
                 .map(TestCluster::text)
                 .toList();

@@ -1,0 +1,226 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Role;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member of the cluster, or one that has left it and whose definitions are still kept. Times are on the registry's
+ * monotonic clock unless stated otherwise. Not thread-safe.
+ */
+final class KnownMember {
+
+    /** How long a backend may be absent before it is reported as missing. A normal restart takes less. */
+    static final Duration MISSING_AFTER = Duration.ofSeconds(5);
+
+    /**
+     * @param lastSeen the wall-clock time at which the member was last in the cluster, if known
+     * @param usableUntil when its endpoints are given up even if they answer
+     */
+    private record Absence(Instant since, @Nullable Instant lastSeen, Instant usableUntil) {}
+
+    private final String handle;
+    private final boolean self;
+    private Member member;
+    private Announcement announcement = Announcement.NONE;
+    private @Nullable MemberFacts facts;
+    private boolean suspected;
+    private @Nullable Absence absence;
+    private @Nullable Instant forgottenAt;
+
+    KnownMember(String handle, Member member, boolean self) {
+        this.handle = handle;
+        this.member = member;
+        this.self = self;
+        this.facts = self ? Source.OWN : null;
+    }
+
+    /** Makes a name or an ID that a member has chosen safe to print. */
+    static String printable(String text, int maxChars) {
+        return text.substring(0, Math.min(maxChars, text.length())).replaceAll("[^A-Za-z0-9._-]", "_");
+    }
+
+    static String nameOf(Member member) {
+        return printable(member.name(), 64);
+    }
+
+    String handle() {
+        return handle;
+    }
+
+    Member member() {
+        return member;
+    }
+
+    Announcement announcement() {
+        return announcement;
+    }
+
+    boolean isSelf() {
+        return self;
+    }
+
+    boolean isBackend() {
+        return member.role() == Role.BACKEND;
+    }
+
+    boolean isAbsent() {
+        return absence != null;
+    }
+
+    boolean hasAnnounced() {
+        return facts != null;
+    }
+
+    boolean hasFacts(MemberFacts other) {
+        return other.equals(facts);
+    }
+
+    boolean hasProvenAddress() {
+        return facts != null && facts.address().isPresent();
+    }
+
+    boolean isRevoked(Predicate<MemberFacts> admitted) {
+        return !self && facts != null && !admitted.test(facts);
+    }
+
+    /** Returns whether this changes anything. */
+    boolean setAnnouncement(Announcement next, MemberFacts proven) {
+        boolean changed = !next.equals(announcement) || !proven.equals(facts);
+        announcement = next;
+        facts = proven;
+        return changed;
+    }
+
+    void removeApplications(Predicate<Application> removed) {
+        announcement = announcement.via(
+                announcement.advertiseAddress(),
+                announcement.applications().stream().filter(removed.negate()).toList(),
+                announcement.tunnel());
+    }
+
+    /** Returns whether this changes anything. */
+    boolean setSuspected(boolean next) {
+        boolean changed = suspected != next;
+        suspected = next;
+        return changed;
+    }
+
+    void rejoin(Member seen) {
+        member = seen;
+        absence = null;
+        forgottenAt = null;
+    }
+
+    void leave(Instant now, @Nullable Instant lastSeen, Instant usableUntil) {
+        suspected = false;
+        absence = new Absence(now, lastSeen, usableUntil);
+    }
+
+    /** An absent member is forgotten once none of its endpoints has been in use for {@code rememberFor}. */
+    void setInUse(boolean inUse, Instant now, Duration rememberFor) {
+        forgottenAt = inUse ? null : Objects.requireNonNullElse(forgottenAt, now.plus(rememberFor));
+    }
+
+    boolean isForgotten(Instant now) {
+        return isAbsent()
+                && (announcement.applications().isEmpty() || (forgottenAt != null && !now.isBefore(forgottenAt)));
+    }
+
+    /** Returns whether this is a backend that left without notice, and longer ago than a restart takes. */
+    boolean isMissing(Instant now) {
+        return absence != null
+                && isBackend()
+                && !announcement.leaving()
+                && !now.isBefore(absence.since().plus(MISSING_AFTER));
+    }
+
+    /** Returns whether both have the same role, name, address and rights, as two runs of one backend would. */
+    boolean isLike(KnownMember other) {
+        return member.role() == other.member.role()
+                && member.name().equals(other.member.name())
+                && facts != null
+                && other.facts != null
+                && facts.claims().equals(other.facts.claims())
+                && facts.address().isPresent()
+                && facts.address().equals(other.facts.address());
+    }
+
+    /** Returns false if this member has applications, but none with the name or the port of one of the other's. */
+    boolean mayContinue(KnownMember other) {
+        return announcement.applications().isEmpty()
+                || announcement.applications().stream()
+                        .anyMatch(own -> other.announcement.applications().stream()
+                                .anyMatch(earlier -> own.name().equals(earlier.name())
+                                        || (own.hasPort() && own.applicationPort() == earlier.applicationPort())));
+    }
+
+    /** Returns the member as the planner sees it, or empty if it has not announced anything yet. */
+    Optional<Source> toSource(Instant now) {
+        return Optional.ofNullable(facts)
+                .map(proven -> new Source(
+                        Source.Kind.MEMBER,
+                        handle,
+                        nameOf(member),
+                        proven.claims(),
+                        proven,
+                        member.address().getAddress(),
+                        announcement.advertiseAddress(),
+                        announcement.tunnel(),
+                        presence(now),
+                        forgottenAt));
+    }
+
+    private Source.Presence presence(Instant now) {
+        if (absence != null) {
+            return now.isBefore(absence.usableUntil()) ? Source.Presence.ABSENT : Source.Presence.LOST;
+        }
+        if (announcement.leaving()) {
+            return Source.Presence.LEAVING;
+        }
+        return suspected ? Source.Presence.SUSPECTED : Source.Presence.PRESENT;
+    }
+
+    /** Returns what the next run needs, or empty for this process and for a member without applications. */
+    Optional<SavedBackend> toSaved() {
+        return self || facts == null || announcement.applications().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        new SavedBackend(member, announcement, facts, absence == null ? null : absence.lastSeen()));
+    }
+
+    MemberStatus status() {
+        Claims announced = facts == null ? null : facts.claims();
+        return new MemberStatus(
+                member.id(),
+                handle,
+                nameOf(member),
+                member.role(),
+                member.address(),
+                condition(),
+                self,
+                isBackend() ? announced : Claims.UNLIMITED);
+    }
+
+    private MemberStatus.Condition condition() {
+        if (isAbsent()) {
+            return MemberStatus.Condition.AWAY;
+        }
+        if (suspected) {
+            return MemberStatus.Condition.SUSPECTED;
+        }
+        if (!isBackend()) {
+            return MemberStatus.Condition.PRESENT;
+        }
+        return hasAnnounced() ? MemberStatus.Condition.CONFIRMED : MemberStatus.Condition.ASKED;
+    }
+}
