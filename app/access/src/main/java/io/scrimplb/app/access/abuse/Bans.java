@@ -74,8 +74,7 @@ public final class Bans implements Feature {
     private final BanStore store;
 
     /**
-     * The load balancers' IP addresses. They are exempt from bans, so that load balancers can always check each other's
-     * ports and certificates. The set never contains a loopback address, because that would exempt every client on this
+     * The load balancers' IP addresses. They are exempt from bans, so that load balancers can always reach each other. The set never contains a loopback address, because that would exempt every client on this
      * machine.
      */
     private volatile Set<InetAddress> loadBalancers = Set.of();

@@ -41,11 +41,6 @@ public final class SimulatedFleet {
     private static final int FAILURE_DETECTION_MILLIS = 2_500;
     private static final long START = Instant.parse("2026-12-18T12:00:00Z").toEpochMilli();
 
-    /** Thrown by a service to end its process at once, for instance in the middle of a write. */
-    public static final class Crash extends Error {
-        private static final long serialVersionUID = 1;
-    }
-
     /** A machine, over all restarts of its load balancer. */
     public final class Host {
         public final String name;
@@ -184,7 +179,7 @@ public final class SimulatedFleet {
             return new ProcessWorker(this);
         }
 
-        /** Runs a step now, or after the pause. The process may crash in it. */
+        /** Runs a step now, or after the pause.  */
         public void run(Runnable step) {
             if (host.process != this) {
                 return;
@@ -193,12 +188,7 @@ public final class SimulatedFleet {
                 deferred.add(step);
                 return;
             }
-            try {
-                step.run();
-            } catch (Crash e) {
-                host.kill();
-                after(random.nextInt(5_000), host::start);
-            }
+            step.run();
         }
     }
 

@@ -1,7 +1,7 @@
 /**
  * Builds cluster-wide reports from the state of all load balancers. The entry point is {@link FleetView}. It sends a
  * {@link FleetRequest} to the other load balancers, and merges their responses with the local data from {@link
- * LocalReport}. These reports are computed and exchanged only on demand.
+ * LocalReport}. These reports are computed and exchanged on demand, and regularly if alerts are on.
  *
  * <p>{@link TrafficHistory} keeps 30 days of charts and the {@link UsageLedger}, and {@link SavedHistory} saves both to
  * disk. {@link Overview} builds the data for the console's first page.

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,6 +59,10 @@ public final class SavedState {
 
     private final Problems problems = new Problems();
     private volatile boolean unavailable;
+
+    /** Whether the file could not be read. It may still hold acknowledged changes, so it is renamed, not overwritten. */
+    private volatile boolean unread;
+
     private volatile boolean writing;
     private volatile long writeStartNanos;
 
@@ -89,6 +94,7 @@ public final class SavedState {
             remember(text);
             return Optional.of(parser.parse(text));
         } catch (IOException | RuntimeException e) {
+            unread = text == null;
             if (!unavailable) {
                 log.warn(
                         "{} {}",
@@ -225,6 +231,10 @@ public final class SavedState {
         }
         try {
             if (text != null) {
+                if (unread && Files.exists(path())) {
+                    log.warn("the file that could not be read is kept as {}", directory.setAside(name));
+                }
+                unread = false;
                 directory.write(name, text.get());
             }
             problems.set(List.of());

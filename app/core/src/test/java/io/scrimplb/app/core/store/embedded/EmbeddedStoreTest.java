@@ -213,4 +213,16 @@ final class EmbeddedStoreTest {
         assertThat(old).doesNotExist();
         assertThat(start("lb-a").history(BLOG)).containsExactly(saved);
     }
+
+    @Test
+    void aFileThatCannotBeReadIsNotOverwritten() throws Exception {
+        // Even root cannot read a directory as a file.
+        Files.createDirectories(file());
+        EmbeddedStore store = start("lb-a");
+        join("lb-a");
+
+        store.save(Edits.put(BLOG, "{}", "anna", ""));
+
+        assertThat(file().resolveSibling("documents.jsonl.unreadable")).exists();
+    }
 }
