@@ -4,11 +4,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A message in which a backend reports its runtime state. Unlike an {@link Announcement}, it is sent often, may get
+ * A message in which a backend reports its runtime state. Unlike an {@link MemberDocument}, it is sent often, may get
  * lost, and does not affect routes.
  *
- * <p>Wherever the message lists applications, an entry is either an application name or the {@link
- * Application#identity()} of a single endpoint.
+ * <p>Wherever the message lists applications, an entry is either an application name or the identity of a single endpoint.
  *
  * @param drain present while anything is draining. Load balancers respond with a {@link DrainProgress}
  * @param notReady the applications with a failing local health check, or with a missing directory or socket

@@ -20,7 +20,7 @@ public record ClusterProblem(Kind kind, String message, String hint) {
         JOIN_PENDING,
         ADDRESS_LOST,
         TOO_MANY_BACKENDS,
-        ANNOUNCEMENT_INCOMPLETE,
+
         MESSAGE_INVALID;
 
         public ClusterProblem of(String message) {

@@ -19,8 +19,8 @@ public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> r
     }
 
     @Override
-    public void announced(Member member, Announcement announcement, MemberFacts facts) {
-        toAll(events -> events.announced(member, announcement, facts));
+    public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {
+        toAll(events -> events.documentChanged(member, announcement, facts));
     }
 
     @Override

@@ -1,19 +1,13 @@
 package io.scrimplb.membership;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * A member's query to a load balancer about one of the member's applications. The response is a {@link Placement}.
  *
  * @param number an identifier that is echoed in the response
  * @param subject the application's name. For {@link Question#REMOVING}, it may also be a URL
- * @param application the member's definition. It is null for {@link Question#REMOVING}
+ * @param definition the member's definition, which the cluster does not interpret. It is empty for {@link Question#REMOVING}
  */
-public record Inquiry(
-        long number,
-        Question question,
-        String subject,
-        @Nullable Application application) {
+public record Inquiry(long number, Question question, String subject, String definition) {
     /** What the member wants to know. */
     public enum Question {
         /** Asks whether the definition would be accepted, and whether its routes are free. */
@@ -25,12 +19,8 @@ public record Inquiry(
     }
 
     public Inquiry {
-        if (application == null && question != Question.REMOVING) {
-            throw new IllegalArgumentException("the inquiry has no application");
+        if (MemberDocument.size(definition) > MemberDocument.MAX_BYTES) {
+            throw new IllegalArgumentException("the definition is too large");
         }
-    }
-
-    public Inquiry(long number, Question question, Application application) {
-        this(number, question, application.name(), application);
     }
 }

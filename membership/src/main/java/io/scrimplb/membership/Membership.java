@@ -29,8 +29,7 @@ public interface Membership extends MessageSender, AutoCloseable {
     void whenJoined(Runnable task);
 
     /**
-     * Announces this member's applications to the load balancers. Does not block. Invalid applications are omitted and
-     * reported through {@link MembershipEvents#problemFound}.
+     * Announces this member's applications to the load balancers. Does not block.
      *
      * <p>An announcement with an outdated revision number is ignored. If the caller reuses the last number for
      * different content, the number is incremented automatically.
@@ -38,7 +37,7 @@ public interface Membership extends MessageSender, AutoCloseable {
      * <p>Load balancers wait for each other's announcements. Each must therefore call this at least once, even if it
      * has no applications.
      */
-    void announce(Announcement announcement);
+    void announce(MemberDocument announcement);
 
     /**
      * Tells a backend which of its applications were rejected and why, without blocking. A report may be lost, so it is

@@ -22,7 +22,7 @@ public interface MembershipEvents {
      * @param facts the member's verified permissions and source address. By contrast, {@link Member#address()} is
      *     unverified
      */
-    default void announced(Member member, Announcement announcement, MemberFacts facts) {}
+    default void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {}
 
     /**
      * Called for a message from another load balancer; see {@link MessageSender}.

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param portRange the number of additional ports to try if {@code bindPort} is in use
  * @param advertiseAddress the address that other members connect to, or null for the bind address
  * @param advertisePort the port that other members connect to, or 0 for the bound port
- * @param applicationHeapBytes a load balancer's heap budget for applications, part of which is used for announcements
  */
 public record MembershipSpec(
         String clusterName,
@@ -23,5 +22,4 @@ public record MembershipSpec(
         int bindPort,
         int portRange,
         @Nullable InetAddress advertiseAddress,
-        int advertisePort,
-        long applicationHeapBytes) {}
+        int advertisePort) {}

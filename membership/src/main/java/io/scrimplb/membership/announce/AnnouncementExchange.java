@@ -1,7 +1,6 @@
 package io.scrimplb.membership.announce;
 
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -9,6 +8,7 @@ import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MembershipEvents;
@@ -20,7 +20,6 @@ import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetAddress;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -60,42 +59,24 @@ public final class AnnouncementExchange {
 
     private static final Logger LOG = LoggerFactory.getLogger(AnnouncementExchange.class);
 
-    private static final String TOO_LARGE = "its announcement has more than " + WireLimits.TOKEN_MESSAGE_BYTES
-            + " bytes, which is the limit for a member with a join token. The load balancer keeps the member's"
-            + " previous list of applications; announce fewer applications, or join with the cluster secret";
-
     private final WireCodec codec = new WireCodec();
-    private final OwnAnnouncement own;
+    private final OwnAnnouncement own = new OwnAnnouncement();
     private final OwnCondition condition = new OwnCondition();
     private final ProblemSchedule problems = new ProblemSchedule();
     private final ProblemReports reports = new ProblemReports();
     private final LoggedProblems loggedMessages = new LoggedProblems();
-    private final LoggedProblems loggedAnnouncements = new LoggedProblems();
     private final LongAdder ignored = new LongAdder();
     private final LongAdder hostile = new LongAdder();
-    private final LongAdder refusedApplications = new LongAdder();
     private final BackendTable backends;
     private final MembershipEvents events;
     private final Outbox messages;
     private ClusterView view;
 
-    /**
-     * Creates the exchange.
-     *
-     * @param token whether this member joined with a token, in which case its announcements have a lower size limit
-     */
-    public AnnouncementExchange(
-            Member self,
-            boolean token,
-            MembershipEvents events,
-            Outbox sender,
-            RandomGenerator random,
-            long applicationHeapBytes) {
-        this.own = new OwnAnnouncement(codec, token);
+    public AnnouncementExchange(Member self, MembershipEvents events, Outbox sender, RandomGenerator random) {
         this.view = new ClusterView(self, List.of(self), Set.of());
         this.events = events;
         this.messages = sender;
-        this.backends = new BackendTable(random, applicationHeapBytes);
+        this.backends = new BackendTable(random);
     }
 
     /**
@@ -145,7 +126,7 @@ public final class AnnouncementExchange {
      * applications. Otherwise it would announce an empty list, and its peers would stop serving those applications.
      */
     private boolean speaks() {
-        return view.self().role() == Role.BACKEND || !own.current().equals(Announcement.NONE);
+        return view.self().role() == Role.BACKEND || !own.current().equals(MemberDocument.NONE);
     }
 
     private boolean isSelf(Member member) {
@@ -153,12 +134,8 @@ public final class AnnouncementExchange {
     }
 
     /** Announces the applications of this member. */
-    public void announce(Announcement announcement) {
-        OwnAnnouncement.Change change = own.announce(announcement);
-        if (loggedAnnouncements.changed(view.self().id(), change.problems())) {
-            change.problems().forEach(problem -> trouble(ClusterProblem.Kind.ANNOUNCEMENT_INCOMPLETE.of(problem)));
-        }
-        if (change.changed()) {
+    public void announce(MemberDocument announcement) {
+        if (own.announce(announcement)) {
             loadBalancers().filter(to -> !isSelf(to)).forEach(this::announceTo);
         }
     }
@@ -244,15 +221,14 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Tells a backend what is wrong with its applications. The report also includes any problems that were found while
-     * receiving the backend's announcement.
+     * Tells a backend what is wrong with its applications.
      *
      * @param problems the problems found by this load balancer's registry, possibly none. Each call replaces the
      *     previous list
      */
     public void report(String backendId, List<String> problems, long now) {
         if (view.member(backendId).filter(member -> !isSelf(member)).isPresent()) {
-            reports.setRegistryProblems(backendId, problems, now);
+            reports.set(backendId, problems, now);
         }
     }
 
@@ -317,7 +293,7 @@ public final class AnnouncementExchange {
                             + describe(sender.get().role()));
             return;
         }
-        if (sender.get().role() == Role.BACKEND && !readsFrom(sender.get(), grant, bytes.length, now)) {
+        if (sender.get().role() == Role.BACKEND && !readsFrom(sender.get(), now)) {
             return;
         }
         DecodedMessage decoded = codec.decode(bytes, 0, bytes.length);
@@ -326,15 +302,15 @@ public final class AnnouncementExchange {
         } else if (decoded instanceof DecodedMessage.Malformed malformed) {
             complain(sender.get(), malformed.why());
         } else if (decoded instanceof DecodedMessage.Understood understood) {
-            handle(sender.get(), from.facts(), understood, now);
+            handle(sender.get(), from.facts(), understood.message(), now);
         }
     }
 
     /**
-     * Returns whether to parse a message received from a backend. Returns false if the sender exceeds its rate or size
+     * Returns whether to parse a message received from a backend. Returns false if the sender exceeds its rate
      * limit. Also returns false if this member is itself a backend, since backends may send only to load balancers.
      */
-    private boolean readsFrom(Member sender, Grant grant, int bytes, long now) {
+    private boolean readsFrom(Member sender, long now) {
         if (view.self().role() == Role.BACKEND) {
             complain(sender, "a backend must not send messages to another backend");
             return false;
@@ -343,32 +319,8 @@ public final class AnnouncementExchange {
             hostile.increment();
             return false;
         }
-        if (grant.role().isPresent() && bytes > WireLimits.TOKEN_MESSAGE_BYTES) {
-            tooLarge(sender.id(), now);
-            return false;
-        }
+
         return true;
-    }
-
-    /** Rejects an oversized message from a member that uses a join token. */
-    public void tooLarge(String senderId, long now) {
-        hostile.increment();
-        if (isBackend(senderId)) {
-            backends.refuse(senderId, TOO_LARGE, now);
-            reportAnnouncement(senderId, List.of(TOO_LARGE), now);
-        }
-    }
-
-    /** Logs the problems of a backend's newest announcement, and reports them to the backend. */
-    private void reportAnnouncement(String senderId, List<String> found, long now) {
-        view.member(senderId).ifPresent(sender -> {
-            if (loggedAnnouncements.changed(senderId, found) && backends.allowsLogLine(senderId, now)) {
-                found.forEach(problem ->
-                        trouble(ClusterProblem.Kind.ANNOUNCEMENT_INCOMPLETE.of(describe(sender) + ": " + problem)));
-            }
-            reports.setAnnouncementProblems(senderId, found, now);
-            reports.repeat(senderId, now);
-        });
     }
 
     /**
@@ -392,12 +344,7 @@ public final class AnnouncementExchange {
         return hostile.sum();
     }
 
-    public long refusedApplications() {
-        return refusedApplications.sum();
-    }
-
-    private void handle(Member sender, MemberFacts facts, DecodedMessage.Understood understood, long now) {
-        WireMessage message = understood.message();
+    private void handle(Member sender, MemberFacts facts, WireMessage message, long now) {
         Optional<String> violation =
                 violation(message, sender.role(), view.self().role());
         if (violation.isPresent()) {
@@ -420,12 +367,8 @@ public final class AnnouncementExchange {
                     .ifPresent(known -> announced(sender.id(), known));
             reports.repeat(sender.id(), now);
         } else if (message instanceof WireMessage.Announce announce) {
-            refusedApplications.add(understood.refused());
-            boolean changed = backends.announced(sender.id(), announce.announcement(), facts, now);
-            List<String> found = new ArrayList<>(understood.problems());
-            backends.refusal(sender.id()).ifPresent(found::add);
-            reportAnnouncement(sender.id(), found, now);
-            if (changed) {
+            reports.repeat(sender.id(), now);
+            if (backends.announced(sender.id(), announce.announcement(), facts, now)) {
                 backends.known(sender.id()).ifPresent(known -> announced(sender.id(), known));
             }
         } else {
@@ -454,7 +397,7 @@ public final class AnnouncementExchange {
     }
 
     private void announced(String id, BackendTable.Known known) {
-        view.member(id).ifPresent(member -> events.announced(member, known.announcement(), known.facts()));
+        view.member(id).ifPresent(member -> events.documentChanged(member, known.announcement(), known.facts()));
     }
 
     private void announceTo(Member loadBalancer) {

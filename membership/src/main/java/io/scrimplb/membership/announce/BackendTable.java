@@ -1,11 +1,8 @@
 package io.scrimplb.membership.announce;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
-import io.scrimplb.membership.DrainRequest;
-import io.scrimplb.membership.HoldMode;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TokenBucket;
@@ -23,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,12 +39,7 @@ public final class BackendTable {
      *
      * @param facts the backend's address, credential and permissions, verified by us or by another load balancer
      */
-    public record Known(Announcement announcement, MemberFacts facts) {}
-
-    private static final String NO_ROOM =
-            "its applications need more memory than this load balancer reserves for announcements. The"
-                    + " load balancer keeps the member's previous list of applications; announce fewer domains and"
-                    + " paths";
+    public record Known(MemberDocument announcement, MemberFacts facts) {}
 
     /** Maximum number of backends. Additional backends are ignored until others leave. */
     static final int MAX_BACKENDS = 1_000;
@@ -60,14 +51,6 @@ public final class BackendTable {
     static final int BURST = 8;
 
     static final long PAUSE_MILLIS = 250;
-
-    /**
-     * The burst limit for logging a backend's problems, which keeps a backend from flooding the log. After a burst, one
-     * message is logged every {@link #LOG_MILLIS}.
-     */
-    static final int LOG_BURST = 5;
-
-    static final long LOG_MILLIS = 60_000;
 
     /**
      * Delay before a new backend is asked for its announcement. The backend normally sends the announcement unasked
@@ -86,18 +69,11 @@ public final class BackendTable {
     /** Delays vary randomly by up to this fraction, so that members do not act in lockstep. */
     private static final double JITTER = 0.2;
 
-    private final AnnouncementBudget budget;
     private final Map<String, Backend> backends = new HashMap<>();
     private int leftOut;
     private final RandomGenerator random;
 
-    /**
-     * Creates an empty table.
-     *
-     * @param applicationHeapBytes see {@link io.scrimplb.membership.MembershipSpec}
-     */
-    public BackendTable(RandomGenerator random, long applicationHeapBytes) {
-        this.budget = new AnnouncementBudget(applicationHeapBytes);
+    public BackendTable(RandomGenerator random) {
         this.random = random;
     }
 
@@ -112,7 +88,7 @@ public final class BackendTable {
         Set<String> present = members.stream().map(Member::id).collect(Collectors.toSet());
 
         backends.keySet().retainAll(present);
-        budget.retain(present);
+
         leftOut = 0;
         long loadBalancers =
                 members.stream().filter(m -> m.role() == Role.LOAD_BALANCER).count();
@@ -160,15 +136,8 @@ public final class BackendTable {
         return false;
     }
 
-    /** Returns whether a change to the backend's problems may be logged now. */
-    public boolean allowsLogLine(String id, long now) {
-        Backend backend = backends.get(id);
-        return backend != null && backend.logLines.take(now);
-    }
-
     /**
-     * Checks a backend's report of its load, health and drain state, and returns a cleaned copy. The copy mentions only
-     * applications that the backend has announced, so that made-up names cannot use up memory.
+     * Returns a backend's report of its load, health and drain state if it is the newest one.
      *
      * <p>Returns empty if the report is outdated or the backend's announcement has not arrived yet. Nothing is lost,
      * because backends repeat these reports.
@@ -179,53 +148,7 @@ public final class BackendTable {
             return Optional.empty();
         }
         backend.conditionSequence = sequence;
-        List<Application> applications = backend.known.announcement().applications();
-        return Optional.of(new BackendCondition(
-                told.drain()
-                        .map(drain -> new DrainRequest(
-                                drain.number(),
-                                drain.leaving(),
-                                among(applications, drain.applications()),
-                                among(applications, drain.holds()))),
-                among(applications, told.notReady()),
-                told.load()));
-    }
-
-    /**
-     * Returns the subset of {@code names} that refer to one of the given applications ({@code blog}) or to one of their
-     * endpoints ({@code blog/8081}).
-     */
-    private static Set<String> among(List<Application> applications, Set<String> names) {
-        return applications.stream()
-                .flatMap(application -> Stream.of(application.name(), application.identity()))
-                .filter(names::contains)
-                .collect(Collectors.toSet());
-    }
-
-    private static Map<String, HoldMode> among(List<Application> applications, Map<String, HoldMode> holds) {
-        Map<String, HoldMode> own = new HashMap<>();
-        for (Application application : applications) {
-            HoldMode mode = holds.get(application.name());
-            if (mode != null) {
-                own.put(application.name(), mode);
-            }
-        }
-        return own;
-    }
-
-    /** Rejects an announcement without parsing it. The last valid announcement stays in use. */
-    public void refuse(String id, String why, long now) {
-        Backend backend = backends.get(id);
-        if (backend != null) {
-            backend.refusal = why;
-            backend.askNext(now + jittered(CONFIRMED_MILLIS));
-        }
-    }
-
-    /** Returns the reason why the backend's latest announcement was rejected, or empty if it was accepted. */
-    public Optional<String> refusal(String id) {
-        Backend backend = backends.get(id);
-        return backend == null ? Optional.empty() : Optional.ofNullable(backend.refusal);
+        return Optional.of(told);
     }
 
     public Optional<Known> known(String id) {
@@ -234,13 +157,11 @@ public final class BackendTable {
     }
 
     /**
-     * Stores an announcement received directly from a backend, and returns whether anything changed. An announcement
-     * that exceeds the memory budget is refused, and the previous announcement stays in use. Call {@link #refusal} to
-     * detect this case.
+     * Stores an announcement received directly from a backend, and returns whether anything changed.
      *
      * @param shown the backend's address, credential and permissions, taken from its connection
      */
-    public boolean announced(String id, Announcement announcement, MemberFacts shown, long now) {
+    public boolean announced(String id, MemberDocument announcement, MemberFacts shown, long now) {
         Backend backend = backends.get(id);
         if (backend == null) {
             return false;
@@ -250,12 +171,7 @@ public final class BackendTable {
             return false;
         }
         backend.askNext(now + jittered(CONFIRMED_MILLIS));
-        if (!budget.enter(id, !facts.claims().unlimited(), announcement)) {
-            backend.refusal = NO_ROOM;
-            Known last = backend.known;
-            return last != null && backend.learn(new Known(last.announcement(), facts));
-        }
-        backend.refusal = null;
+
         // Until now we may have had only a copy of the announcement from another load balancer. This one comes from the
         // backend itself, so it takes precedence even if the revision is the same.
         backend.direct = true;
@@ -300,7 +216,7 @@ public final class BackendTable {
      * Handles an announcement relayed by another load balancer. Information received directly from the backend takes
      * precedence. Returns the backend's updated state, or empty if nothing changed.
      */
-    public Optional<Known> reportedByOther(String id, Announcement announcement, MemberFacts reported) {
+    public Optional<Known> reportedByOther(String id, MemberDocument announcement, MemberFacts reported) {
         Backend backend = backends.get(id);
         if (backend == null) {
             return Optional.empty();
@@ -315,9 +231,7 @@ public final class BackendTable {
             return backend.proved == null ? Optional.empty() : backend.relearn(facts);
         }
         Known next = new Known(announcement, facts);
-        if (!budget.enter(id, !next.facts().claims().unlimited(), announcement)) {
-            return Optional.empty();
-        }
+
         backend.learn(next);
         return Optional.of(next);
     }
@@ -383,11 +297,7 @@ public final class BackendTable {
          */
         private boolean direct;
 
-        /** The reason why the latest announcement was rejected, or null if it was accepted. */
-        private @Nullable String refusal;
-
         private final TokenBucket messages = new TokenBucket(BURST, PAUSE_MILLIS);
-        private final TokenBucket logLines = new TokenBucket(LOG_BURST, LOG_MILLIS);
         private long conditionSequence;
         private int attempts;
         private long nextAsk;

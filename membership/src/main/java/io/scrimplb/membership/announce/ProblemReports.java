@@ -1,7 +1,6 @@
 package io.scrimplb.membership.announce;
 
 import io.scrimplb.membership.wire.WireMessage;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,21 +20,12 @@ final class ProblemReports {
 
     private final Map<String, Entry> entries = new HashMap<>();
 
-    /** Replaces the problems that {@link AnnouncementExchange} has found for a backend. */
-    void setAnnouncementProblems(String id, List<String> problems, long now) {
-        Entry entry = entry(id, problems);
-        if (entry != null && !problems.equals(entry.announcementProblems)) {
-            entry.announcementProblems = List.copyOf(problems);
-            entry.changed(now);
-        }
-    }
-
     /** Replaces the problems that the load balancer's registry has found for a backend. */
-    void setRegistryProblems(String id, List<String> problems, long now) {
+    void set(String id, List<String> problems, long now) {
         Entry entry = entry(id, problems);
         List<String> bounded = WireMessage.Report.of(problems).problems();
-        if (entry != null && !bounded.equals(entry.registryProblems)) {
-            entry.registryProblems = bounded;
+        if (entry != null && !bounded.equals(entry.problems)) {
+            entry.problems = bounded;
             entry.changed(now);
         }
     }
@@ -63,9 +53,7 @@ final class ProblemReports {
             if (entry.due <= now) {
                 entry.due = NEVER;
                 entry.sentAt = now;
-                List<String> all = new ArrayList<>(entry.announcementProblems);
-                all.addAll(entry.registryProblems);
-                due.put(id, WireMessage.Report.of(all));
+                due.put(id, new WireMessage.Report(entry.problems));
             }
         });
         return due;
@@ -85,8 +73,7 @@ final class ProblemReports {
     }
 
     private static final class Entry {
-        private List<String> announcementProblems = List.of();
-        private List<String> registryProblems = List.of();
+        private List<String> problems = List.of();
         private long sentAt = Long.MIN_VALUE / 2;
         private long due = NEVER;
 

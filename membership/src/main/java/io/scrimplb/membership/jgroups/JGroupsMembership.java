@@ -1,12 +1,12 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -84,13 +84,13 @@ public final class JGroupsMembership implements Membership {
     private boolean searched = true;
 
     private JGroupsMembership(
-            MembershipSpec spec, boolean token, SeedProvider provider, MembershipEvents events, MemberNetwork network)
+            MembershipSpec spec, SeedProvider provider, MembershipEvents events, MemberNetwork network)
             throws Exception {
         this.spec = spec;
         this.network = network;
         this.viewLog = new ViewLog(spec.clusterName(), spec.role());
         Member self = MemberAddress.decode(network.address()).orElseThrow();
-        this.dispatcher = new MembershipDispatcher(self, token, events, this::viewChanged, spec.applicationHeapBytes());
+        this.dispatcher = new MembershipDispatcher(self, events, this::viewChanged);
         this.seedReader = new SeedReader(
                 provider,
                 spec.role() == Role.LOAD_BALANCER && provider.store().isPresent(),
@@ -174,8 +174,7 @@ public final class JGroupsMembership implements Membership {
         JGroupsMembership membership = null;
         boolean started = false;
         try {
-            membership =
-                    new JGroupsMembership(spec, credentials != null && credentials.hasToken(), seeds, events, network);
+            membership = new JGroupsMembership(spec, seeds, events, network);
             membership.joinInBackground();
             started = true;
             return membership;
@@ -232,7 +231,7 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public void announce(Announcement announcement) {
+    public void announce(MemberDocument announcement) {
 
         dispatcher.announce(announcement);
     }
@@ -313,7 +312,6 @@ public final class JGroupsMembership implements Membership {
                         + dispatcher.droppedMessages()
                         + stack.rules().refusedMessages(),
                 network.refusedFrames(),
-                exchange.refusedApplications(),
                 network.refusedConnections(),
                 network.unsentMessages());
     }

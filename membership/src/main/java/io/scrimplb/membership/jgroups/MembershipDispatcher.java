@@ -1,6 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -8,6 +7,7 @@ import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
@@ -80,28 +80,18 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     /**
      * Creates the dispatcher.
      *
-     * @param token whether this member has a join token
      * @param whenViewChanged called on the dispatcher's thread for each change of the view or suspects, before {@code
      *     events} is notified
      */
-    MembershipDispatcher(
-            Member self,
-            boolean token,
-            MembershipEvents events,
-            Consumer<ClusterView> whenViewChanged,
-            long applicationHeapBytes) {
+    MembershipDispatcher(Member self, MembershipEvents events, Consumer<ClusterView> whenViewChanged) {
+
         this.self = self;
         this.events = events;
         this.whenViewChanged = whenViewChanged;
         this.members = List.of(self);
         this.view = new ClusterView(self, members, Set.of());
         this.exchange = new AnnouncementExchange(
-                self,
-                token,
-                new EventFanOut(List.of(events), this::runSafely),
-                this::send,
-                new SplittableRandom(),
-                applicationHeapBytes);
+                self, new EventFanOut(List.of(events), this::runSafely), this::send, new SplittableRandom());
         ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
             Thread created = new Thread(task, "scrimp-membership");
             created.setDaemon(true);
@@ -141,7 +131,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         return dropped.sum();
     }
 
-    void announce(Announcement announcement) {
+    void announce(MemberDocument announcement) {
         run(() -> exchange.announce(announcement));
     }
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.seed.io.IpLiteral;
 import io.scrimplb.seed.io.JsonBinding;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClaimsJson {
     private static final Pattern RANGE = Pattern.compile("([0-9]{1,5})(?:-([0-9]{1,5}))?");
+
+    private static final Pattern LABEL = Pattern.compile("[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?");
 
     private ClaimsJson() {}
 
@@ -70,7 +73,7 @@ public final class ClaimsJson {
                         && texts.addresses().size() <= WireLimits.CLAIMS,
                 "too many claims");
         for (String domain : texts.domains()) {
-            WireLimits.require(domain.equals(Claims.ANY_DOMAIN) || ApplicationRules.isDomain(domain), "invalid domain");
+            WireLimits.require(domain.equals(Claims.ANY_DOMAIN) || isDomain(domain), "invalid domain");
         }
         return new Claims(
                 texts.domains(),
@@ -85,7 +88,7 @@ public final class ClaimsJson {
         return new PortRange(first, matcher.group(2) == null ? first : Integer.parseInt(matcher.group(2)));
     }
 
-    static AddressRange addressRange(String text) {
+    private static AddressRange addressRange(String text) {
         return AddressRange.parse(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
     }
 
@@ -98,4 +101,21 @@ public final class ClaimsJson {
             @JsonProperty(required = true) List<String> domains,
             @JsonProperty(required = true) List<String> ports,
             @JsonInclude(NON_DEFAULT) List<String> addresses) {}
+
+    /** Returns whether the string is a lower-case host name, optionally prefixed with {@code *.}, or an IP address. */
+    private static boolean isDomain(String domain) {
+        if (domain.startsWith("[")) {
+            return IpLiteral.parseHost(domain).isPresent();
+        }
+        if (domain.length() > WireLimits.DOMAIN_CHARS) {
+            return false;
+        }
+        String host = domain.startsWith("*.") ? domain.substring(2) : domain;
+        for (String label : host.split("\\.", -1)) {
+            if (!LABEL.matcher(label).matches()) {
+                return false;
+            }
+        }
+        return true;
+    }
 }

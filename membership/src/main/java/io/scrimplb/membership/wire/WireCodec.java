@@ -4,58 +4,42 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonErrorText;
 import io.scrimplb.seed.io.JsonLimits;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Encodes and decodes messages. Decoding never throws. Stateless and thread-safe. */
 public final class WireCodec {
     /** The version of the message format. Messages with any other version are ignored. */
     public static final int VERSION = 1;
 
-    private static final JsonBinding BINDING = ApplicationJson.BINDING;
+    static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD);
 
-    /**
-     * The JSON field for the sender's current time, in epoch milliseconds. If the machines' clocks differ, the receiver
-     * uses it to correct the containers' creation times.
-     */
-    private static final String SENT_AT = "sent-at";
+    // The names of applications and endpoints are only checked for being short and safe to print.
+    private static final Pattern NAME = Pattern.compile("[\\w.-]{1,64}");
+    private static final Pattern IDENTITY = Pattern.compile(NAME + "(?:/[\\w.:\\[\\]-]{1,100})?");
 
     private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
             .maxDocumentLength(WireLimits.MESSAGE_BYTES)
             .maxNestingDepth(WireLimits.DEPTH)
-            .maxStringLength(WireLimits.STRING_CHARS)
             .maxNameLength(WireLimits.FIELD_NAME_CHARS)
             .maxNumberLength(WireLimits.NUMBER_CHARS)
             .build());
 
-    private final Clock clock;
-
-    /** Creates a codec that uses the clock of this machine. */
-    public WireCodec() {
-        this(Clock.systemUTC());
-    }
-
-    /** Creates a codec that uses the given clock for the timestamps in announcements. */
-    public WireCodec(Clock clock) {
-        this.clock = clock;
-    }
-
-    /** Encodes a message. Does not check {@link WireLimits#MESSAGE_BYTES}; see {@link #fitting}. */
+    /** Encodes a message. Does not check {@link WireLimits#MESSAGE_BYTES}. */
     public byte[] encode(WireMessage message) {
         return bytes(toTree(message));
     }
@@ -65,15 +49,13 @@ public final class WireCodec {
         ObjectNode json = mapper.createObjectNode();
         json.put("v", VERSION);
         if (message instanceof WireMessage.Announce announce) {
-            json.put("type", "announcement").setAll(BINDING.toTree(AnnouncementJson.of(announce.announcement())));
-            if (announce.announcement().applications().stream().anyMatch(Application::isContainer)) {
-                json.put(SENT_AT, clock.millis());
-            }
+            json.put("type", "announcement").setAll(BINDING.toTree(announce.announcement()));
+
         } else if (message instanceof WireMessage.RelayedAnnouncement relayed) {
-            json.put("type", "knowledge").setAll(BINDING.toTree(AnnouncementJson.of(relayed.announcement())));
-            json.setAll(BINDING.toTree(AnnouncementJson.Relay.of(relayed)));
+            json.put("type", "knowledge").setAll(BINDING.toTree(relayed.announcement()));
+            json.setAll(BINDING.toTree(RelayJson.of(relayed)));
         } else if (message instanceof WireMessage.PeerMessage note) {
-            json.put("type", "note").setAll(BINDING.toTree(new Note(note.topic(), WireLimits.split(note.content()))));
+            json.put("type", "note").setAll(BINDING.toTree(new Note(note.topic(), note.content())));
         } else if (message instanceof WireMessage.OwnProblems own) {
             json.put("type", "problems").setAll(BINDING.toTree(Problems.of(own.problems())));
         } else {
@@ -102,37 +84,6 @@ public final class WireCodec {
         }
     }
 
-    /**
-     * Returns how many of an announcement's applications fit in one message, counting from the start of the list.
-     *
-     * @param token whether the sender joined with a token, in which case its messages have a lower size limit
-     */
-    public int fitting(Announcement announcement, boolean token) {
-        int room = token
-                ? WireLimits.TOKEN_MESSAGE_BYTES - WireLimits.TOKEN_ENVELOPE_BYTES
-                : WireLimits.MESSAGE_BYTES - WireLimits.ENVELOPE_BYTES;
-        int tokens = JsonLimits.MESSAGE_TOKENS - WireLimits.ENVELOPE_TOKENS;
-        int count = 0;
-        for (Application application : announcement.applications()) {
-            ObjectNode json = BINDING.toTree(application);
-            room -= bytes(json).length + 1;
-            tokens -= tokens(json);
-            if (room < 0 || tokens < 0 || count == WireLimits.APPLICATIONS) {
-                return count;
-            }
-            count++;
-        }
-        return count;
-    }
-
-    private static int tokens(JsonNode json) {
-        int tokens = json.isContainerNode() ? 2 : 1;
-        for (JsonNode child : json) {
-            tokens += tokens(child) + (json.isObject() ? 1 : 0);
-        }
-        return tokens;
-    }
-
     /** Decodes a message from another member. */
     public DecodedMessage decode(byte[] bytes, int offset, int length) {
         if (length > WireLimits.MESSAGE_BYTES) {
@@ -142,7 +93,7 @@ public final class WireCodec {
         try {
             json = mapper.readTree(bytes, offset, length);
         } catch (JsonProcessingException e) {
-            return new DecodedMessage.Malformed(ApplicationRules.printable("it is not JSON: " + JsonErrorText.text(e)));
+            return new DecodedMessage.Malformed(WireLimits.printable("it is not JSON: " + JsonErrorText.text(e), 65));
         } catch (IOException e) {
             return new DecodedMessage.Malformed("it is not JSON");
         }
@@ -171,10 +122,9 @@ public final class WireCodec {
     private DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {
             case "announcement" ->
-                BINDING.fromTree(json, AnnouncementJson.class)
-                        .decodeDirect(json.path(SENT_AT).asLong(), clock.millis());
+                DecodedMessage.of(new WireMessage.Announce(BINDING.fromTree(json, MemberDocument.class)));
             case "knowledge" ->
-                BINDING.fromTree(json, AnnouncementJson.class).decodeRelayed(AnnouncementJson.Relay.read(json));
+                DecodedMessage.of(RelayJson.read(json).toMessage(BINDING.fromTree(json, MemberDocument.class)));
             case "query" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Query.class));
             case "unchanged" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Unchanged.class));
             case "note" -> DecodedMessage.of(BINDING.fromTree(json, Note.class).toMessage());
@@ -185,7 +135,7 @@ public final class WireCodec {
                 DecodedMessage.of(BINDING.fromTree(json, Problems.class).toMessage());
             case "condition" -> readCondition(json);
             case "progress" -> readProgress(json);
-            case "ask" -> checkAsk(BINDING.fromTree(json, WireMessage.Ask.class));
+            case "ask" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Ask.class));
             case "answer" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Answer.class));
             default -> new DecodedMessage.Unknown();
         };
@@ -223,14 +173,6 @@ public final class WireCodec {
         return DecodedMessage.of(message);
     }
 
-    private static DecodedMessage checkAsk(WireMessage.Ask message) {
-        Optional<String> broken =
-                Optional.ofNullable(message.inquiry().application()).flatMap(ApplicationRules::broken);
-        return broken.isPresent()
-                ? new DecodedMessage.Malformed("its application is not valid: " + broken.get())
-                : DecodedMessage.of(message);
-    }
-
     /**
      * Rejects sets and maps that are too large. Call this before converting the JSON to records. The records call
      * {@code Set.copyOf} and {@code Map.copyOf}, which take quadratic time if the sender chooses names with similar
@@ -243,28 +185,23 @@ public final class WireCodec {
     }
 
     private static void checkNames(String field, Set<String> names) {
-        WireLimits.require(names.stream().allMatch(ApplicationRules::isName), field + " is not a list of applications");
+        WireLimits.require(names.stream().allMatch(NAME.asMatchPredicate()), field + " is not a list of applications");
     }
 
     private static void checkIdentities(String field, Set<String> names) {
         WireLimits.require(
-                names.stream().allMatch(ApplicationRules::isNameOrIdentity),
+                names.stream().allMatch(IDENTITY.asMatchPredicate()),
                 field + " is not a list of applications and endpoints");
     }
 
-    /**
-     * The JSON form of a {@link WireMessage.PeerMessage}. The content is {@linkplain WireLimits#split split} into
-     * pieces, because the parser limits the length of each string.
-     */
-    private record Note(
-            String topic, @JsonProperty(required = true) List<String> content) {
+    /** The JSON form of a {@link WireMessage.PeerMessage}. */
+    private record Note(String topic, String content) {
         WireMessage toMessage() {
-            String whole = String.join("", content);
             WireLimits.require(WireLimits.TOPIC.matcher(topic).matches(), "topic is malformed");
             WireLimits.require(
-                    whole.length() <= WireLimits.MESSAGE_CHARS,
+                    content.length() <= WireLimits.MESSAGE_CHARS,
                     "'content' must be a string of at most " + WireLimits.MESSAGE_CHARS + " characters");
-            return new WireMessage.PeerMessage(topic, whole);
+            return new WireMessage.PeerMessage(topic, content);
         }
     }
 

@@ -2,11 +2,11 @@ package io.scrimplb.membership.wire;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Placement;
@@ -27,7 +27,7 @@ public sealed interface WireMessage {
     }
 
     /** A backend's announcement, sent either unsolicited or in response to a query. */
-    record Announce(Announcement announcement) implements WireMessage {}
+    record Announce(MemberDocument announcement) implements WireMessage {}
 
     /** A backend's response that the load balancer already has the current revision. */
     record Unchanged(long revision) implements WireMessage {
@@ -42,7 +42,8 @@ public sealed interface WireMessage {
      * @param memberId the backend's id
      * @param facts the backend's address, credential and permissions, as known to the relaying load balancer
      */
-    record RelayedAnnouncement(String memberId, Announcement announcement, MemberFacts facts) implements WireMessage {}
+    record RelayedAnnouncement(String memberId, MemberDocument announcement, MemberFacts facts)
+            implements WireMessage {}
 
     /**
      * An opaque message between load balancers, which is never sent to backends.
@@ -77,7 +78,7 @@ public sealed interface WireMessage {
             boolean fit = problems.size() <= WireLimits.REPORT_LINES;
             List<String> lines = new ArrayList<>();
             for (String problem : fit ? problems : problems.subList(0, WireLimits.REPORT_LINES - 1)) {
-                lines.add(ApplicationRules.printable(problem, WireLimits.REPORT_CHARS));
+                lines.add(WireLimits.printable(problem, WireLimits.REPORT_CHARS));
             }
             if (!fit) {
                 lines.add("and " + (problems.size() - lines.size()) + " more; the load balancer's status shows them");

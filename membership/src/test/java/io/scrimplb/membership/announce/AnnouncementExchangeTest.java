@@ -2,36 +2,30 @@ package io.scrimplb.membership.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
 import io.scrimplb.membership.wire.WireCodec;
-import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** What a load balancer accepts from whom, depending on the certificate of the sender's connection. */
@@ -257,84 +251,6 @@ class AnnouncementExchangeTest {
         assertThat(told).endsWith("web " + revision + " " + LIMITS);
     }
 
-    @Test
-    void announcementTooLargeForATokenIsRefusedAndTheLastOneStaysInUse() {
-        AnnouncementExchange exchange = in(LB, LB, WEB);
-        exchange.received(from(WEB, TOKEN), offer(1), 0);
-        byte[] large = Arrays.copyOf(offer(2), WireLimits.TOKEN_MESSAGE_BYTES + 1);
-        Arrays.fill(large, offer(2).length, large.length, (byte) ' ');
-
-        exchange.received(from(WEB, TOKEN), large, 2_000);
-        exchange.runDue(2_000);
-
-        assertThat(told).containsExactly("web 1 " + LIMITS);
-        assertThat(troubles).singleElement().asString().contains("backend web", "more than 60000 bytes");
-        assertThat(reports()).singleElement().asString().contains("more than 60000 bytes", "announce fewer");
-
-        exchange.received(from(WEB, Grant.FULL), large, 4_000);
-        exchange.runDue(4_000);
-        assertThat(told).as("with the secret it is none too large").endsWith("web 2 " + Claims.UNLIMITED);
-        assertThat(reports()).endsWith(List.of());
-    }
-
-    @Test
-    void announcementOverTheBudgetIsRefusedAndTheLastOneStaysInUse() {
-        List<Member> members = new ArrayList<>(List.of(LB));
-        for (int i = 0; i < 100; i++) {
-            members.add(member("00000000-0000-0000-0000-0000000001" + (10 + i), "m" + i, Role.BACKEND));
-        }
-        AnnouncementExchange exchange = in(LB, members.toArray(Member[]::new));
-        Member last = members.get(members.size() - 1);
-        exchange.received(from(last, TOKEN), offer(1), 0);
-        // 100 applications with 100 short domains each take half a MiB of heap.
-        Announcement large = new Announcement(
-                2,
-                null,
-                IntStream.range(0, 80)
-                        .mapToObj(i -> application(
-                                "a" + i,
-                                IntStream.range(0, 100)
-                                        .mapToObj(Integer::toString)
-                                        .toList()))
-                        .toList());
-        byte[] offer = codec.encode(new WireMessage.Announce(large));
-        assertThat(offer).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
-
-        members.stream()
-                .filter(member -> member.role() == Role.BACKEND)
-                .forEach(member -> exchange.received(from(member, TOKEN), offer, 2_000));
-        exchange.runDue(2_000);
-
-        assertThat(told).hasSizeBetween(10, 30).doesNotContain(last.name() + " 2 " + LIMITS);
-        assertThat(troubles).hasSize(101 - told.size()).last().asString().contains("more memory");
-        assertThat(reports())
-                .hasSize(troubles.size())
-                .first()
-                .asString()
-                .contains("keeps the member's previous list of applications");
-        exchange.received(from(last, Grant.FULL), offer, 4_000);
-        assertThat(told)
-                .as("those with the secret have room of their own")
-                .endsWith(last.name() + " 2 " + Claims.UNLIMITED);
-    }
-
-    @Test
-    void backendWithEverNewProblemsDoesNotFillTheLog() {
-        AnnouncementExchange exchange = in(LB, LB, WEB);
-
-        for (int second = 0; second < 120; second++) {
-            String offer = "{\"v\":1,\"type\":\"announcement\",\"revision\":" + second
-                    + ",\"applications\":[{\"name\":\"a" + second + "\"}]}";
-            exchange.received(from(WEB, TOKEN), offer.getBytes(StandardCharsets.UTF_8), second * 1_000L);
-        }
-
-        assertThat(troubles).hasSize(BackendTable.LOG_BURST + 1);
-        exchange.runDue(120_000);
-        assertThat(reports())
-                .as("the backend hears the last")
-                .containsExactly(List.of("application a119: it has no application-port"));
-    }
-
     private List<List<String>> reports() {
         return sent.stream()
                 .map(bytes -> codec.decode(bytes, 0, bytes.length))
@@ -350,7 +266,7 @@ class AnnouncementExchangeTest {
             public void viewChanged(ClusterView view) {}
 
             @Override
-            public void announced(Member member, Announcement announcement, MemberFacts facts) {
+            public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {
                 told.add(member.name() + " " + announcement.revision() + " " + facts.claims());
                 addresses.add(facts.address().map(InetAddress::getHostAddress).orElse("unknown"));
             }
@@ -370,8 +286,8 @@ class AnnouncementExchangeTest {
                 troubles.add(problem.toString());
             }
         };
-        AnnouncementExchange exchange = new AnnouncementExchange(
-                self, false, events, (to, message) -> sent.add(message), new Random(7), TestHeap.APPLICATION_BYTES);
+        AnnouncementExchange exchange =
+                new AnnouncementExchange(self, events, (to, message) -> sent.add(message), new Random(7));
         exchange.viewChanged(new ClusterView(self, List.of(members), Set.of()), false, 0);
         sent.clear();
         return exchange;
@@ -398,12 +314,8 @@ class AnnouncementExchangeTest {
         return IpLiteral.parse(text).orElseThrow();
     }
 
-    private static Announcement announcement(long revision) {
-        return new Announcement(revision, null, List.of(application("blog", List.of())));
-    }
-
-    private static Application application(String name, List<String> domains) {
-        return Application.named(name).withDomains(domains).withPort(8081);
+    private static MemberDocument announcement(long revision) {
+        return new MemberDocument(revision, "blog");
     }
 
     private static Member member(String id, String name, Role role) {

@@ -2,13 +2,12 @@ package io.scrimplb.membership.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.BackendTable.Known;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetSocketAddress;
@@ -23,7 +22,7 @@ class BackendTableTest {
     private static final Member WEB = member("web", Role.BACKEND);
     private static final Member LB = member("lb", Role.LOAD_BALANCER);
     private static final MemberFacts SECRET = facts(Claims.UNLIMITED);
-    private final BackendTable table = new BackendTable(new Random(7), TestHeap.APPLICATION_BYTES);
+    private final BackendTable table = new BackendTable(new Random(7));
 
     @Test
     void newBackendIsAskedWithGrowingPausesUntilItAnswers() {
@@ -198,8 +197,8 @@ class BackendTableTest {
         return new MemberFacts(claims, Optional.empty());
     }
 
-    private static Announcement announcement(long revision) {
-        return new Announcement(revision, null, List.of());
+    private static MemberDocument announcement(long revision) {
+        return new MemberDocument(revision, "");
     }
 
     private static Member member(String id, Role role) {

@@ -2,8 +2,6 @@ package io.scrimplb.membership.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -13,10 +11,10 @@ import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
@@ -25,7 +23,6 @@ import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -135,32 +132,14 @@ class ConditionExchangeTest {
     }
 
     @Test
-    void conditionOfApplicationsThatWereNotAnnouncedIsNotKept() {
+    void aTokenMayHoldApplicationsAndNameTheirEndpoints() {
         AnnouncementExchange balancer = in(LB, LB, WEB);
-        BackendCondition wide = new BackendCondition(
-                Optional.of(new DrainRequest(1, false, Set.of("blog", "other1", "other2"), Map.of())),
-                Set.of("other3", "other4"),
-                Optional.empty());
-
-        balancer.received(from(WEB, TOKEN), condition(1, wide), 0);
-        assertThat(told).as("before the announcement").isEmpty();
-        balancer.received(from(WEB, TOKEN), announcement("blog", "shop"), 0);
-        balancer.received(from(WEB, TOKEN), condition(2, wide), 0);
-
-        assertThat(told).containsExactly("web [blog]");
-    }
-
-    @Test
-    void aTokenHoldsOnlyItsOwnApplicationsAndMayNameTheirEndpoints() {
-        AnnouncementExchange balancer = in(LB, LB, WEB);
-        DrainRequest request =
-                new DrainRequest(1, false, Set.of(), Map.of("blog", HoldMode.PAUSE, "shop", HoldMode.PAUSE));
+        DrainRequest request = new DrainRequest(1, false, Set.of(), Map.of("blog", HoldMode.PAUSE));
         balancer.received(from(WEB, TOKEN), announcement("blog"), 0);
 
         balancer.received(
                 from(WEB, TOKEN),
-                condition(
-                        1, new BackendCondition(Optional.of(request), Set.of("blog/8080", "blog/1"), Optional.empty())),
+                condition(1, new BackendCondition(Optional.of(request), Set.of("blog/8080"), Optional.empty())),
                 0);
 
         assertThat(told).containsExactly("web []blog/8080blog");
@@ -228,7 +207,7 @@ class ConditionExchangeTest {
             public void viewChanged(ClusterView view) {}
 
             @Override
-            public void announced(Member member, Announcement announcement, MemberFacts facts) {}
+            public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {}
 
             @Override
             public void conditionChanged(Member backend, BackendCondition condition) {
@@ -243,8 +222,8 @@ class ConditionExchangeTest {
                 told.add(loadBalancer.name() + " " + progress.inFlight());
             }
         };
-        AnnouncementExchange exchange = new AnnouncementExchange(
-                self, false, events, (to, message) -> record(to, message), new Random(7), TestHeap.APPLICATION_BYTES);
+        AnnouncementExchange exchange =
+                new AnnouncementExchange(self, events, (to, message) -> record(to, message), new Random(7));
         exchange.viewChanged(view(self, members), false, 0);
         sent.clear();
         receivers.clear();
@@ -262,13 +241,8 @@ class ConditionExchangeTest {
     }
 
     private byte[] announcement(String... applications) {
-        List<Application> offered = Arrays.stream(applications)
-                .map(name -> Application.named(name)
-                        .withDomains(List.of(name + ".example"))
-                        .withListenPort(443)
-                        .withPort(8080))
-                .toList();
-        return codec.encode(new WireMessage.Announce(new Announcement(1, null, offered)));
+
+        return codec.encode(new WireMessage.Announce(new MemberDocument(1, String.join(",", applications))));
     }
 
     private byte[] condition(long sequence, BackendCondition condition) {

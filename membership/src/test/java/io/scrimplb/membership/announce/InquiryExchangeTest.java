@@ -2,18 +2,15 @@ package io.scrimplb.membership.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
 import io.scrimplb.membership.wire.WireCodec;
@@ -34,7 +31,7 @@ class InquiryExchangeTest {
     private static final Member WEB = member("web", Role.BACKEND);
     private static final Grant TOKEN =
             new Grant(Optional.of(Role.BACKEND), Claims.UNLIMITED, Optional.of(Instant.EPOCH));
-    private static final Application BLOG = blog("blog");
+    private static final String BLOG = "the definition of blog";
 
     private final WireCodec codec = new WireCodec();
     private final List<WireMessage> sent = new ArrayList<>();
@@ -48,17 +45,10 @@ class InquiryExchangeTest {
         balancer.received(from(OTHER, Grant.FULL), query, 0);
         assertThat(sent).isEmpty();
 
-        Announcement own = new Announcement(1, null, List.of(BLOG), false, TunnelMode.AUTO, true);
+        MemberDocument own = new MemberDocument(1, BLOG);
         balancer.announce(own);
         balancer.received(from(OTHER, Grant.FULL), query, 0);
         assertThat(sent).hasSize(2).containsOnly(new WireMessage.Announce(own));
-    }
-
-    @Test
-    void anAnnouncementThatLeavesSomethingOutIsNotComplete() {
-        exchange(LB).announce(new Announcement(1, null, List.of(BLOG, blog("not valid")), false, TunnelMode.OFF, true));
-
-        assertThat(sent).containsExactly(new WireMessage.Announce(new Announcement(1, null, List.of(BLOG))));
     }
 
     @Test
@@ -71,7 +61,7 @@ class InquiryExchangeTest {
         for (int i = 0; i < 100; i++) {
             balancer.received(
                     from(WEB, TOKEN),
-                    codec.encode(new WireMessage.Ask(new Inquiry(i, Inquiry.Question.ADDING, BLOG))),
+                    codec.encode(new WireMessage.Ask(new Inquiry(i, Inquiry.Question.ADDING, "blog", BLOG))),
                     0);
         }
         assertThat(events).hasSize(BackendTable.BURST - 1).containsOnly(BLOG);
@@ -84,7 +74,7 @@ class InquiryExchangeTest {
         MembershipEvents listener = new MembershipEvents() {
             @Override
             public void inquired(Member member, Inquiry inquiry) {
-                events.add(inquiry.application());
+                events.add(inquiry.definition());
             }
 
             @Override
@@ -94,21 +84,15 @@ class InquiryExchangeTest {
         };
         AnnouncementExchange exchange = new AnnouncementExchange(
                 self,
-                false,
                 listener,
                 (to, bytes) -> sent.add(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).message()),
-                new Random(1),
-                TestHeap.APPLICATION_BYTES);
+                new Random(1));
         exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB), Set.of()), false, 0);
         return exchange;
     }
 
     private static AnnouncementExchange.Sender from(Member member, Grant grant) {
         return new AnnouncementExchange.Sender(member.id(), grant, Optional.empty(), CredentialRef.NONE);
-    }
-
-    private static Application blog(String name) {
-        return Application.named(name).withDomains(List.of("blog.test")).withPort(3000);
     }
 
     private static Member member(String name, Role role) {

@@ -58,7 +58,7 @@ final class ProblemScheduleTest {
                         + ("," + entry).repeat(MemberProblems.MAX_PROBLEMS) + "]}")
                 .getBytes(StandardCharsets.UTF_8);
 
-        assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
+        assertThat(bytes).hasSizeLessThan(WireLimits.MESSAGE_BYTES);
         assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).message())
                 .isEqualTo(message);
         assertThat(codec.decode(tooMany, 0, tooMany.length)).isInstanceOf(DecodedMessage.Malformed.class);

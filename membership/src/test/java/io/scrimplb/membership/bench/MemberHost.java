@@ -1,15 +1,13 @@
 package io.scrimplb.membership.bench;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
@@ -93,15 +91,7 @@ final class MemberHost {
         Role role = Role.valueOf(order[1]);
         String name = order[2];
         MembershipSpec spec = new MembershipSpec(
-                CLUSTER,
-                role,
-                name,
-                InetAddress.getByName(order[3]),
-                Integer.parseInt(order[4]),
-                0,
-                null,
-                0,
-                TestHeap.APPLICATION_BYTES);
+                CLUSTER, role, name, InetAddress.getByName(order[3]), Integer.parseInt(order[4]), 0, null, 0);
         List<Seed> seeds =
                 Arrays.stream(order[5].split(",")).map(s -> Seed.parse(s, 0)).toList();
         Credentials credentials = secret.isEmpty() ? null : Credentials.of(ClusterSecret.parse(secret, false), null);
@@ -112,19 +102,8 @@ final class MemberHost {
         }
     }
 
-    /** Of realistic size: a website with two names and an API. */
-    private static Announcement announcement(String name) {
-        return new Announcement(
-                1, null, List.of(application(name + "-web", "/", 8080), application(name + "-api", "/api", 8081)));
-    }
-
-    private static Application application(String name, String path, int port) {
-        return Application.named(name)
-                .withDomains(List.of(name + ".example.com", "www." + name + ".example.com"))
-                .withPaths(List.of(path))
-                .withListenPort(443)
-                .withPort(port)
-                .withVersion("1.4.2");
+    private static MemberDocument announcement(String name) {
+        return new MemberDocument(1, name.repeat(100));
     }
 
     private void say(String line) {
@@ -166,7 +145,7 @@ final class MemberHost {
         }
 
         @Override
-        public void announced(Member member, Announcement announcement, MemberFacts facts) {
+        public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {
             if (announced.put(member.name(), true) == null) {
                 say("told " + System.nanoTime() + " " + observer + " " + member.name());
             }

@@ -3,13 +3,11 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.Crash;
 import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.Credentials;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.Message;
@@ -110,24 +107,11 @@ abstract class ClusterTest {
     }
 
     static MembershipSpec spec(String cluster, Role role, String name, InetAddress bind, int port, int range) {
-        return new MembershipSpec(cluster, role, name, bind, port, range, null, 0, TestHeap.APPLICATION_BYTES);
+        return new MembershipSpec(cluster, role, name, bind, port, range, null, 0);
     }
 
-    static Announcement announcement(long revision, String... applications) {
-        return new Announcement(
-                revision,
-                null,
-                List.of(applications).stream().map(name -> application(name, 1)).toList());
-    }
-
-    static Application application(String name, int domains) {
-        return Application.named(name)
-                .withDomains(IntStream.range(0, domains)
-                        .mapToObj(i -> name + "-" + i + ".example.com")
-                        .toList())
-                .withListenPort(443)
-                .withPort(8081)
-                .withVersion("1.0");
+    static MemberDocument announcement(long revision, String... applications) {
+        return new MemberDocument(revision, String.join(",", applications));
     }
 
     static void awaitMembers(int count, Node... nodes) {
@@ -139,7 +123,7 @@ abstract class ClusterTest {
         }
     }
 
-    static void awaitAnnounced(Node loadBalancer, Node backend, Announcement announcement) {
+    static void awaitAnnounced(Node loadBalancer, Node backend, MemberDocument announcement) {
         await().atMost(LIMIT)
                 .pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
@@ -152,7 +136,7 @@ abstract class ClusterTest {
      *
      * @param announcement one that the load balancer does not have yet
      */
-    static void announceAfterAllAnswers(Node loadBalancer, Node backend, Announcement announcement) {
+    static void announceAfterAllAnswers(Node loadBalancer, Node backend, MemberDocument announcement) {
         await().until(() -> loadBalancer.told().announced.containsKey(backend.id()));
         // It asks no more now, and messages keep their order.
         loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));

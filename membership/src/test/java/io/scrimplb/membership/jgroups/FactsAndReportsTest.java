@@ -13,7 +13,6 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
@@ -52,8 +51,7 @@ class FactsAndReportsTest extends ClusterTest {
         InetAddress loopback = InetAddress.getLoopbackAddress();
 
         Node liar = start(
-                new MembershipSpec("test", Role.BACKEND, "liar", loopback, 0, 0, lie, 0, TestHeap.APPLICATION_BYTES),
-                secured ? token() : null);
+                new MembershipSpec("test", Role.BACKEND, "liar", loopback, 0, 0, lie, 0), secured ? token() : null);
         liar.membership().announce(announcement(1, "blog"));
         awaitAnnounced(lb, liar, announcement(1, "blog"));
 

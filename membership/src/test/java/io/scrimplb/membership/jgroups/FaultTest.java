@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 class FaultTest extends ClusterTest {
     @Test
     void errorsInEventHandlersDoNotStopEvents() throws Exception {
-        Queue<Announcement> announced = new ConcurrentLinkedQueue<>();
+        Queue<MemberDocument> announced = new ConcurrentLinkedQueue<>();
         MembershipEvents broken = new MembershipEvents() {
             @Override
             public void viewChanged(ClusterView view) {
@@ -44,7 +44,7 @@ class FaultTest extends ClusterTest {
             }
 
             @Override
-            public void announced(Member member, Announcement announcement, MemberFacts facts) {
+            public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {
                 announced.add(announcement);
                 throw new AssertionError("another fault of the application");
             }

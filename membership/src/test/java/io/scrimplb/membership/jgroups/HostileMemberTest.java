@@ -22,12 +22,12 @@ class HostileMemberTest extends ClusterTest {
             "[]",
             "{\"v\":1}",
             "{\"v\":1,\"type\":5}",
-            "{\"v\":1,\"type\":\"announcement\",\"revision\":\"x\",\"applications\":[]}",
+            "{\"v\":1,\"type\":\"announcement\",\"revision\":\"x\",\"text\":\"\"}",
             "{\"v\":1,\"type\":\"announcement\",\"revision\":9,\"applications\":{}}",
             "{\"v\":1,\"type\":\"announcement\",\"revision\":9,\"applications\":[" + "{},".repeat(9_999) + "{}]}",
             "{\"v\":1,\"type\":\"announcement\",\"revision\":9,\"applications\":" + "[".repeat(50_000),
             "{\"v\":1,\"type\":\"query\",\"known\":-1}",
-            "{\"v\":1,\"type\":\"knowledge\",\"member\":\"" + lb.id() + "\",\"revision\":1,\"applications\":[]}",
+            "{\"v\":1,\"type\":\"knowledge\",\"member\":\"" + lb.id() + "\",\"revision\":1,\"text\":\"\"}",
         };
 
         for (String message : messages) {
@@ -61,28 +61,6 @@ class HostileMemberTest extends ClusterTest {
     }
 
     @Test
-    void invalidApplicationsAreLeftOutAndTheValidOneIsUsed() throws Exception {
-        Node lb = loadBalancer("lb");
-        Node hostile = backend("hostile");
-        awaitMembers(2, lb, hostile);
-        announceAfterAllAnswers(lb, hostile, announcement(1, "blog"));
-        String applications = application("zero", "0") + "," + application("over", "70000") + ","
-                + application("minus", "-1") + "," + application("word", "\"x\"") + "," + application("good", "8080");
-
-        String message = "{\"v\":1,\"type\":\"announcement\",\"revision\":9,\"applications\":[" + applications + "]}";
-        say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
-        say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
-
-        await().untilAsserted(
-                        () -> assertThat(lb.told().announced.get(hostile.id()).applications())
-                                .singleElement()
-                                .extracting(a -> a.name())
-                                .isEqualTo("good"));
-        await().until(() -> lb.membership().stats().refusedApplications() == 8);
-        assertThat(lb.told().troubles).as("told once although it came twice").hasSize(4);
-    }
-
-    @Test
     void newerVersionsAndTypesAreIgnoredSilently() throws Exception {
         Node lb = loadBalancer("lb");
         Node future = backend("future");
@@ -99,10 +77,6 @@ class HostileMemberTest extends ClusterTest {
         Node honest = backend("honest");
         honest.membership().announce(announcement(1, "blog"));
         awaitAnnounced(lb, honest, announcement(1, "blog"));
-    }
-
-    private static String application(String name, String port) {
-        return "{\"name\":\"" + name + "\",\"application-port\":" + port + ",\"protocol\":\"http\"}";
     }
 
     private static void say(Node from, Node to, byte[] bytes) throws Exception {

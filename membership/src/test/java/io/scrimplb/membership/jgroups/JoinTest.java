@@ -3,14 +3,12 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -53,31 +51,10 @@ class JoinTest extends ClusterTest {
     }
 
     @Test
-    void hundredApplicationsWithTenDomainsEachFit() throws Exception {
-        Node lb = loadBalancer("lb");
-        Node backend = backend("web-1");
-        Announcement big = new Announcement(
-                1,
-                "10.1.2.3",
-                IntStream.range(0, 100)
-                        .mapToObj(i -> application("app-" + i, 10))
-                        .toList());
-
-        backend.membership().announce(big);
-
-        awaitAnnounced(lb, backend, big);
-    }
-
-    @Test
     void largestAnnouncementTravelsInFragments() throws Exception {
         Node lb = loadBalancer("lb");
         Node backend = backend("web-1");
-        Announcement big = new Announcement(
-                1,
-                null,
-                IntStream.range(0, 400)
-                        .mapToObj(i -> application("app-" + i, 60))
-                        .toList());
+        MemberDocument big = new MemberDocument(1, "x".repeat(MemberDocument.MAX_BYTES));
 
         backend.membership().announce(big);
 
@@ -163,17 +140,6 @@ class JoinTest extends ClusterTest {
                         .address()
                         .getAddress())
                 .isEqualTo(six);
-    }
-
-    @Test
-    void invalidApplicationsAreReportedOnTheirBackend() throws Exception {
-        Node backend = backend("web-1");
-
-        backend.membership()
-                .announce(new Announcement(1, null, List.of(application("bad name", 1), application("good", 1))));
-
-        await().untilAsserted(() ->
-                assertThat(backend.told().troubles).singleElement().asString().contains("bad name is not announced"));
     }
 
     private CompletableFuture<Node> async(String name) {

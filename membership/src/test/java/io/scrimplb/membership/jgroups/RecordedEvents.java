@@ -1,11 +1,11 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import java.util.HashSet;
@@ -18,7 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** Records all events. */
 final class RecordedEvents implements MembershipEvents {
     final List<ClusterView> views = new CopyOnWriteArrayList<>();
-    final Map<String, Announcement> announced = new ConcurrentHashMap<>();
+    final Map<String, MemberDocument> announced = new ConcurrentHashMap<>();
     final Map<String, MemberFacts> facts = new ConcurrentHashMap<>();
     final Map<String, Long> announcedAtNanos = new ConcurrentHashMap<>();
     final List<String> notes = new CopyOnWriteArrayList<>();
@@ -39,7 +39,7 @@ final class RecordedEvents implements MembershipEvents {
     }
 
     @Override
-    public void announced(Member member, Announcement announcement, MemberFacts proved) {
+    public void documentChanged(Member member, MemberDocument announcement, MemberFacts proved) {
         threads.add(Thread.currentThread());
         if (views.isEmpty() || views.get(views.size() - 1).member(member.id()).isEmpty()) {
             outsiders.add(member.name());

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
@@ -206,8 +205,7 @@ class TokenAttackTest extends AttackTest {
                             0,
                             0,
                             loopback,
-                            victim.socket().getLocalPort(),
-                            TestHeap.APPLICATION_BYTES),
+                            victim.socket().getLocalPort()),
                     token);
             awaitMembers(5, lb1, lb2, web1, web2, hostile);
 
@@ -256,8 +254,7 @@ class TokenAttackTest extends AttackTest {
         Node hostile = start(spec(Role.BACKEND, "hostile"), token);
         awaitMembers(5, lb1, lb2, web1, web2, hostile);
         connectToBackends(hostile);
-        String applications =
-                "\"revision\":99,\"applications\":[{\"name\":\"evil\",\"application-port\":1,\"protocol\":\"http\"}]";
+        String applications = "\"revision\":99,\"text\":\"evil\"";
         String knowledge = "{\"v\":1,\"type\":\"knowledge\",\"member\":\"" + web1.id() + "\"," + applications + "}";
         String query = "{\"v\":1,\"type\":\"query\",\"known\":-1}";
         for (Node target : List.of(lb1, lb2, web1, web2)) {
@@ -271,9 +268,7 @@ class TokenAttackTest extends AttackTest {
             int refused = target == web1 || target == web2 ? 3 : 2;
             await().until(() -> target.membership().stats().hostileMessages() >= refused);
         }
-        assertThat(lb1.told().announced.get(web1.id()).applications())
-                .extracting(application -> application.name())
-                .containsExactly("blog");
+        assertThat(lb1.told().announced.get(web1.id()).text()).isEqualTo("blog");
         await().during(Duration.ofMillis(300))
                 .until(() -> hostile.told().announced.isEmpty());
         clusterCarriesOn("knowledge and queries of a token member");

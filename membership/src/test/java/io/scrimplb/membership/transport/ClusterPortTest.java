@@ -9,7 +9,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -43,8 +42,7 @@ final class ClusterPortTest {
         ClusterEventLoops loops =
                 new ClusterEventLoops(1, new DefaultThreadFactory("lasting", true), NioIoHandler.newFactory());
         try {
-            MembershipSpec spec = new MembershipSpec(
-                    "test", Role.LOAD_BALANCER, "lb", here, 0, 0, null, 0, TestHeap.APPLICATION_BYTES);
+            MembershipSpec spec = new MembershipSpec("test", Role.LOAD_BALANCER, "lb", here, 0, 0, null, 0);
             Channel port = ClusterPort.bind(spec, loops.next(), connection -> accepted.release());
             port.config().setRecvByteBufAllocator(new OutOfMemory());
             port.config().setAutoRead(true);

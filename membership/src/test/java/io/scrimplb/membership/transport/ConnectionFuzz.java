@@ -7,7 +7,6 @@ import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import java.net.InetAddress;
@@ -42,15 +41,7 @@ public final class ConnectionFuzz {
         try {
             return MemberNetwork.open(
                     new MembershipSpec(
-                            "test",
-                            Role.LOAD_BALANCER,
-                            "lb",
-                            InetAddress.getLoopbackAddress(),
-                            0,
-                            0,
-                            null,
-                            0,
-                            TestHeap.APPLICATION_BYTES),
+                            "test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
                     credentials,
                     ProtocolVersions.OWN);
         } catch (MembershipException e) {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.testing.Part;
@@ -17,16 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProtocolDetectorTest {
     static MemberNetwork network(boolean secured) throws Exception {
         return MemberNetwork.open(
-                new MembershipSpec(
-                        "test",
-                        Role.LOAD_BALANCER,
-                        "lb",
-                        InetAddress.getLoopbackAddress(),
-                        0,
-                        0,
-                        null,
-                        0,
-                        TestHeap.APPLICATION_BYTES),
+                new MembershipSpec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), 0, 0, null, 0),
                 secured ? Credentials.of(ClusterSecret.generate(), null) : null,
                 ProtocolVersions.OWN);
     }

@@ -17,7 +17,6 @@ import io.netty.handler.codec.FixedLengthFrameDecoder;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
@@ -52,8 +51,7 @@ final class TunnelPortTest {
     }
 
     private MemberNetwork member(Role role, Credentials credentials) throws Exception {
-        MembershipSpec spec = new MembershipSpec(
-                "test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0, TestHeap.APPLICATION_BYTES);
+        MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
         MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN);
         networks.add(network);
         return network;

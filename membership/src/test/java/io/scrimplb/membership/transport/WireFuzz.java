@@ -1,8 +1,6 @@
 package io.scrimplb.membership.transport;
 
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
@@ -11,11 +9,11 @@ import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TestHeap;
 import io.scrimplb.membership.announce.AnnouncementExchange;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
@@ -70,13 +68,7 @@ public final class WireFuzz {
     }
 
     static List<byte[]> seeds() {
-        Application blog = Application.named("blog")
-                .withDomains(List.of("blog.example.com"))
-                .withPaths(List.of("/", "/api"))
-                .withListenPort(443)
-                .withPort(8081)
-                .withVersion("1.0");
-        Announcement announcement = new Announcement(7, "10.0.0.7", List.of(blog));
+        MemberDocument announcement = new MemberDocument(7, "blog");
         List<byte[]> seeds = new ArrayList<>();
         for (WireMessage message : List.of(
                 new WireMessage.Query(7),
@@ -113,8 +105,8 @@ public final class WireFuzz {
             }
         }
         for (Member self : List.of(LB, WEB)) {
-            AnnouncementExchange exchange = new AnnouncementExchange(
-                    self, false, new Checks(), (to, message) -> {}, new Random(7), TestHeap.APPLICATION_BYTES);
+            AnnouncementExchange exchange =
+                    new AnnouncementExchange(self, new Checks(), (to, message) -> {}, new Random(7));
             exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB, WEB2), Set.of()), false, 0);
             if (self.role() == Role.BACKEND) {
                 exchange.condition(new BackendCondition(Optional.empty(), Set.of(), Optional.empty()), 0);
@@ -133,13 +125,6 @@ public final class WireFuzz {
     private static final class Checks implements MembershipEvents {
         @Override
         public void viewChanged(ClusterView view) {}
-
-        @Override
-        public void announced(Member member, Announcement announcement, MemberFacts facts) {
-            if (announcement.applications().size() > WireLimits.APPLICATIONS) {
-                throw new AssertionError(announcement.applications().size() + " applications");
-            }
-        }
 
         @Override
         public void conditionChanged(Member backend, BackendCondition condition) {

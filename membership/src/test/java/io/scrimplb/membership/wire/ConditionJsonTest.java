@@ -97,7 +97,7 @@ class ConditionJsonTest {
                         Optional.of(
                                 new HostLoad(0.1, 1, 1, 1, Optional.of(new HostLoad.Traffic(7, Long.MAX_VALUE)))))));
 
-        assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
+        assertThat(bytes).hasSizeLessThan(WireLimits.MESSAGE_BYTES);
     }
 
     /** The messages lack required fields, so the binding would refuse them for another reason if it came first. */

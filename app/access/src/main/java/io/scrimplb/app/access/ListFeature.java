@@ -2,10 +2,10 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.lists.ExternalLists;
 import io.scrimplb.app.core.config.AddedDirs;
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.proxy.spec.ClientListSpec;

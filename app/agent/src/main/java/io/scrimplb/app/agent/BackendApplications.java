@@ -5,15 +5,16 @@ import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.api.ApplicationResources;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.backend.BackendCore;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
@@ -97,7 +98,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void announce(Announcement announcement, Announcement located) {
-        backend.cluster().joined().announce(located.by(Version.current()));
+        backend.cluster().joined().announce(AnnouncementCodec.encode(located.by(Version.current())));
     }
 
     @Override

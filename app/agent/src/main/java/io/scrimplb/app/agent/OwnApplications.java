@@ -4,16 +4,17 @@ import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.agent.api.ApplicationResources;
 import io.scrimplb.app.core.cluster.RefusalReports;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.app.routing.balancer.ClusterMembership;
 import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
@@ -122,7 +123,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         boolean none = announcement.applications().stream().allMatch(Application::isClosed);
         // This machine opens no tunnels while it has no applications to serve. Announce TunnelMode.OFF in that case, so
         // that the other load balancers do not wait for one.
-        joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
+        joined.announce(AnnouncementCodec.encode(
+                none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement));
         hadAny = hadAny || !announcement.applications().isEmpty();
         // Update this load balancer's own routes too. Skip this during shutdown, because the remaining clients still
         // need the old routes.

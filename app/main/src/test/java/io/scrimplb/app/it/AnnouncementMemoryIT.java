@@ -3,7 +3,6 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.core.admin.Operator;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
@@ -15,9 +14,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -119,39 +116,5 @@ class AnnouncementMemoryIT {
         });
 
         assertUnharmed();
-    }
-
-    @Test
-    void applicationsBeyondTheQuotaAreRefused() throws Exception {
-        Set<Integer> served = ConcurrentHashMap.newKeySet();
-
-        for (int backend = 0; backend < 5; backend++) {
-            int first = backend * 500;
-            site.embeddedBackend(site.backendFile(config -> {
-                ArrayNode applications = config.putObject("backend-config").putArray("applications");
-                for (int i = first; i < first + 500; i++) {
-                    applications
-                            .addObject()
-                            .put("name", "a" + i)
-                            .put("port", origin.port())
-                            .put("listen-port", port)
-                            .put("domains", "a" + i + ".test");
-                }
-            }));
-        }
-        Waiting.until(
-                "the status says what to do",
-                () -> balancer.admin().status().path("problems").toString().contains("raise limits.memory"));
-
-        flood(2_500, i -> {
-            if (HttpClientConnection.get(port, "a" + i + ".test", "/").status() == 200) {
-                served.add(i);
-            }
-        });
-
-        Figures.tell("applications in 128m", Integer.toString(served.size()));
-        assertUnharmed();
-        assertThat(served.size()).isBetween(20, 1_000);
-        assertThat(announce("one-more", "").body()).contains("room");
     }
 }

@@ -4,16 +4,17 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.SavedBackend;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
@@ -147,8 +148,8 @@ public final class SavedBackends {
                 .toList();
         for (SavedBackend backend : trustedFirst) {
             Member member = backend.member();
-            JsonNode told = codec.toTree(
-                    new WireMessage.RelayedAnnouncement(member.id(), backend.announcement(), backend.facts()));
+            JsonNode told = codec.toTree(new WireMessage.RelayedAnnouncement(
+                    member.id(), AnnouncementCodec.encode(backend.announcement()), backend.facts()));
             int size = mapper.text(told).getBytes(StandardCharsets.UTF_8).length;
             if (size <= room) {
                 room -= size;
@@ -215,6 +216,10 @@ public final class SavedBackends {
         }
         Role role = entry.balancer() ? Role.LOAD_BALANCER : Role.BACKEND;
         Member member = new Member(told.memberId(), entry.name(), role, new InetSocketAddress(address, entry.port()));
-        return Optional.of(new SavedBackend(member, told.announcement(), told.facts(), lastSeen));
+        return Optional.of(new SavedBackend(
+                member,
+                AnnouncementCodec.decode(told.announcement(), told.facts().claims()),
+                told.facts(),
+                lastSeen));
     }
 }

@@ -1,8 +1,7 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -15,10 +14,10 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,10 +56,10 @@ public final class StaticBackends implements AutoCloseable {
     /** Host names whose latest lookup failed. Modified only on the worker thread. */
     private final Set<HostPort> failing = ConcurrentHashMap.newKeySet();
 
-    private List<ApplicationDefinition> configured = List.of();
+    private List<Application> configured = List.of();
     private Map<HostPort, List<InetAddress>> known = Map.of();
 
-    /** The resolved form of each element of {@link #configured}. */
+    /** The resolved form of {@link #configured}. */
     private List<StaticBackend> made = List.of();
 
     private Set<HostPort> names = Set.of();
@@ -77,7 +76,7 @@ public final class StaticBackends implements AutoCloseable {
      * @param latest supplies the new application definitions
      * @return the applications. Some host names may still be unresolved, and the registry reports them as problems
      */
-    public List<StaticBackend> use(Supplier<List<ApplicationDefinition>> latest) {
+    public List<StaticBackend> use(Supplier<List<Application>> latest) {
         configure(latest);
         if (!names().isEmpty()) {
             awaitLookup();
@@ -89,7 +88,7 @@ public final class StaticBackends implements AutoCloseable {
      * Applies the latest application definitions without blocking. The listener is notified once the DNS lookups have
      * finished.
      */
-    public void useSoon(Supplier<List<ApplicationDefinition>> latest) {
+    public void useSoon(Supplier<List<Application>> latest) {
         configure(latest);
         if (names().isEmpty()) {
             passOn();
@@ -103,14 +102,10 @@ public final class StaticBackends implements AutoCloseable {
      * Fetches the latest definitions and stores them. Both steps happen under the lock, so that a slow caller cannot
      * overwrite newer definitions with those that it fetched earlier.
      */
-    private synchronized void configure(Supplier<List<ApplicationDefinition>> latest) {
+    private synchronized void configure(Supplier<List<Application>> latest) {
 
-        List<ApplicationDefinition> next = List.copyOf(latest.get());
-        Difference<ApplicationDefinition> changed = Difference.by(ApplicationDefinition::name, configured, next);
-        if (!hostNames(changed.removed()).isEmpty()
-                || !hostNames(changed.added()).isEmpty()) {
-            names = hostNames(next);
-        }
+        List<Application> next = List.copyOf(latest.get());
+        names = hostNames(next);
         made = applications(next);
         configured = next;
         if (!repeating && !names().isEmpty()) {
@@ -155,7 +150,7 @@ public final class StaticBackends implements AutoCloseable {
         next.keySet().retainAll(names());
         if (!next.equals(known)) {
             known = next;
-            made = configured.stream().map(this::application).toList();
+            made = applications(configured);
             changed.accept(made);
         }
     }
@@ -218,44 +213,28 @@ public final class StaticBackends implements AutoCloseable {
         return names;
     }
 
-    private static Set<HostPort> hostNames(List<ApplicationDefinition> backends) {
+    private static Set<HostPort> hostNames(List<Application> backends) {
         return backends.stream()
-                .flatMap(backend -> backend.addresses().stream())
+                .map(StaticBackends::addressOf)
                 .filter(address -> IpLiteral.parse(address.host()).isEmpty())
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    private static boolean isUnresolved(StaticBackend application) {
-        return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
+    /** Resolves the endpoints, and groups those that differ only in their address. */
+    private List<StaticBackend> applications(List<Application> backends) {
+        // The sets remove duplicates, because two host names may resolve to the same address.
+        Map<Application, Set<InetSocketAddress>> grouped = new LinkedHashMap<>();
+        for (Application backend : backends) {
+            grouped.computeIfAbsent(backend.at(Application.NO_PORT, null), first -> new LinkedHashSet<>())
+                    .addAll(backend.hasPort() ? resolved(addressOf(backend)) : List.of());
+        }
+        return grouped.entrySet().stream()
+                .map(group -> new StaticBackend(group.getKey(), List.copyOf(group.getValue())))
+                .toList();
     }
 
-    /**
-     * Converts definitions to applications, reusing the objects for unchanged definitions. Reuse works best if the
-     * definitions are always sorted by name.
-     */
-    private List<StaticBackend> applications(List<ApplicationDefinition> backends) {
-        List<StaticBackend> applications = new ArrayList<>(backends.size());
-        int at = 0;
-        for (ApplicationDefinition backend : backends) {
-            while (at < made.size()
-                    && !Objects.equals(configured.get(at), backend)
-                    && configured.get(at).name().compareTo(backend.name()) <= 0) {
-                at++;
-            }
-            StaticBackend same =
-                    at < made.size() && Objects.equals(configured.get(at), backend) ? made.get(at++) : null;
-            applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : application(backend));
-        }
-        return List.copyOf(applications);
-    }
-
-    private StaticBackend application(ApplicationDefinition backend) {
-        // Remove duplicates, because two host names may resolve to the same address.
-        Set<InetSocketAddress> addresses = new LinkedHashSet<>();
-        for (HostPort address : backend.addresses()) {
-            addresses.addAll(resolved(address));
-        }
-        return new StaticBackend(backend.application(), List.copyOf(addresses));
+    private static HostPort addressOf(Application backend) {
+        return new HostPort(Objects.requireNonNullElse(backend.host(), "127.0.0.1"), backend.applicationPort());
     }
 
     private List<InetSocketAddress> resolved(HostPort address) {

@@ -2,10 +2,9 @@ package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.registry.StaticBackend;
-import io.scrimplb.membership.Application;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -45,11 +44,10 @@ class StaticBackendsTest {
         return backends.use(() -> shop(hosts)).get(0).addresses();
     }
 
-    private static List<ApplicationDefinition> shop(String... hosts) {
-        return List.of(ApplicationDefinition.of(Application.named("shop").withWeight(1))
-                .withAddresses(Arrays.stream(hosts)
-                        .map(host -> new HostPort(host, 8080))
-                        .toList()));
+    private static List<Application> shop(String... hosts) {
+        return Arrays.stream(hosts)
+                .map(host -> Application.named("shop").at(8080, NamedEndpoint.of(host, host)))
+                .toList();
     }
 
     private List<InetSocketAddress> last() {
@@ -71,8 +69,7 @@ class StaticBackendsTest {
     void theAddressFamilyAtWhichTheApplicationListensIsUsed() throws Exception {
         dns.put("localhost", List.of("::1", "127.0.0.1"));
         try (var application = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            backends.use(() -> List.of(
-                    shop().get(0).withAddresses(List.of(new HostPort("localhost", application.getLocalPort())))));
+            backends.use(() -> List.of(shop("localhost").get(0).withPort(application.getLocalPort())));
 
             assertThat(last()).containsExactly((InetSocketAddress) application.getLocalSocketAddress());
         }

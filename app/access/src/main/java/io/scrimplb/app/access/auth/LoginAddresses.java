@@ -1,9 +1,8 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.StaticBackends;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -51,9 +50,8 @@ final class LoginAddresses implements AutoCloseable {
                     .toList();
             changed.run();
         });
-        var address = new HostPort(host, url.getPort() >= 0 ? url.getPort() : https ? 443 : 80);
-        lookups.useSoon(
-                () -> List.of(ApplicationDefinition.of(Application.named(name)).withAddresses(List.of(address))));
+        int port = url.getPort() >= 0 ? url.getPort() : https ? 443 : 80;
+        lookups.useSoon(() -> List.of(Application.named(name).at(port, NamedEndpoint.of(name, host))));
     }
 
     UpstreamSpec upstream() {

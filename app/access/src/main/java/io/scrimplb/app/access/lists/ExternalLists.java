@@ -1,13 +1,13 @@
 package io.scrimplb.app.access.lists;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.FileStamp;
-import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.core.config.TimeLimitedReader;
 import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.proxy.filter.AllowFilter;

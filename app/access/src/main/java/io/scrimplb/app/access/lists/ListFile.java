@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.lists;
 
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ContainedFile;
 import io.scrimplb.app.core.config.FileStamp;
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.transport.NetworkSet;
 import java.io.IOException;

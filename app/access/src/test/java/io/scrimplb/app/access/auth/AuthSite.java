@@ -15,6 +15,7 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
@@ -22,12 +23,12 @@ import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.routing.registry.ClaimPolicy;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
@@ -184,7 +185,7 @@ final class AuthSite implements AutoCloseable {
 
     synchronized AuthSite announce(Claims claims, String name, String place, String settings, int port) {
         int slash = place.indexOf('/');
-        var options = ApplicationOptions.NONE.withSettings(("{" + settings + "}").replace('\'', '"'));
+        var options = ApplicationOptions.NONE.withSettings(TestSettings.of(("{" + settings + "}").replace('\'', '"')));
         cluster.limited(
                 name + String.join(",", claims.domains()).length(),
                 claims,

@@ -9,9 +9,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -231,7 +232,8 @@ final class PasswordTest {
     void parentsInATreeGetNoHashes() {
         String settings = ("{'slow-start': '1s', " + PROTECTED + "}").replace('\'', '"');
 
-        assertThat(ApplicationDefaults.BUILT_IN.forParents("app", settings).orElseThrow())
+        assertThat(TestSettings.text(
+                        ApplicationDefaults.BUILT_IN.forParents(TestSettings.application("app", settings))))
                 .contains("slow-start")
                 .doesNotContain("anna");
     }

@@ -1,9 +1,10 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.condition.ConditionReports;
@@ -14,8 +15,6 @@ import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.health.ApplicationChecks;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -154,7 +153,7 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /** Returns the user's original definitions, keyed by application name. Changes made by deploys are not included. */
-    public Map<String, List<ApplicationDefinition>> defined() {
+    public Map<String, List<Application>> defined() {
         return offered.defined();
     }
 

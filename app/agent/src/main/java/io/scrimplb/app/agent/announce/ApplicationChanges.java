@@ -2,18 +2,19 @@ package io.scrimplb.app.agent.announce;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.deploy.Deploys;
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
@@ -81,12 +82,11 @@ public final class ApplicationChanges implements MembershipEvents {
      */
     public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
         /** Returns the first endpoint of each new or modified application. */
-        List<ApplicationDefinition> changed() {
+        List<Application> changed() {
             return after.applications().stream()
-                    .map(ApplicationDefinition::name)
+                    .map(Application::name)
                     .distinct()
-                    .filter(each ->
-                            !ApplicationDefinition.haveSameContent(after.endpoints(each), before.endpoints(each)))
+                    .filter(each -> !Application.haveSameContent(after.endpoints(each), before.endpoints(each)))
                     .map(each -> after.endpoints(each).get(0))
                     .toList();
         }
@@ -118,7 +118,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     .toList();
         }
 
-        private static Optional<String> unit(ApplicationDefinition application) {
+        private static Optional<String> unit(Application application) {
             return application.sleep().flatMap(SleepConfig::unit);
         }
 
@@ -139,7 +139,7 @@ public final class ApplicationChanges implements MembershipEvents {
      *
      * @param editable whether the definition comes from an application file; see {@link #file}
      */
-    public record Defined(List<ApplicationDefinition> endpoints, ValueOrigin origin, boolean editable) {}
+    public record Defined(List<Application> endpoints, ValueOrigin origin, boolean editable) {}
 
     private final ApplicationFiles files;
     private final Optional<Path> state;
@@ -282,7 +282,7 @@ public final class ApplicationChanges implements MembershipEvents {
             throw new IllegalArgumentException(
                     errors.stream().map(Problem::toString).collect(Collectors.joining("\n")));
         }
-        for (ApplicationDefinition former : change.before().applications()) {
+        for (Application former : change.before().applications()) {
             if (change.after().endpoints(former.name()).isEmpty()) {
                 throw new IllegalArgumentException("the file would no longer define " + former.name()
                         + "; an application cannot be renamed or removed by editing, so keep that name in the"
@@ -306,7 +306,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw new RefusedException(fault.get());
             }
         }
-        for (ApplicationDefinition application : change.changed()) {
+        for (Application application : change.changed()) {
             Optional<ApplicationFile> home = file(application.name());
             if (home.isPresent() && !home.get().path().equals(change.before().path())) {
                 throw new RefusedException(application.name() + " is already defined in "
@@ -340,10 +340,10 @@ public final class ApplicationChanges implements MembershipEvents {
             save(change.after(), change.name());
         }
         try {
-            ApplicationDefinition named = change.after().endpoints(change.name()).stream()
+            Application named = change.after().endpoints(change.name()).stream()
                     .findFirst()
                     .orElse(change.after().applications().get(0));
-            for (ApplicationDefinition other : change.changed()) {
+            for (Application other : change.changed()) {
                 if (!other.name().equals(named.name())) {
                     var unused = ask(Inquiry.Question.SERVING, other);
                 }
@@ -411,15 +411,20 @@ public final class ApplicationChanges implements MembershipEvents {
         return new Placement(served.number(), served.state(), served.urls(), notes, served.localHttps());
     }
 
-    private Placement ask(Inquiry.Question question, ApplicationDefinition definition) throws RefusedException {
-        return ask(new Inquiry(++lastNumber, question, inquired(definition)));
+    private Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
+        return ask(new Inquiry(
+                ++lastNumber,
+                question,
+                definition.name(),
+                AnnouncementCodec.encode(new Announcement(0, null, List.of(inquired(definition))))
+                        .text()));
     }
 
-    private static Application inquired(ApplicationDefinition definition) {
+    private static Application inquired(Application definition) {
         // The load balancer checks an inquiry only for conflicts between routes and listening ports, so a dummy
         // endpoint address will do. The real one may not be known yet, for example if its host name has not been
         // resolved.
-        Application wanted = definition.application();
+        Application wanted = definition;
         return wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                 ? wanted
                 : wanted.at(1, null);
@@ -515,6 +520,6 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     private Placement release(String nameOrUrl) throws RefusedException {
-        return ask(new Inquiry(++lastNumber, Inquiry.Question.REMOVING, nameOrUrl, null));
+        return ask(new Inquiry(++lastNumber, Inquiry.Question.REMOVING, nameOrUrl, ""));
     }
 }

@@ -2,14 +2,14 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.AddedDirs;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.BackendConfig;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -122,7 +122,7 @@ final class ApplicationFiles implements ApplicationSource {
     }
 
     private static void move(ApplicationFile file, ApplicationDirectory target) throws IOException {
-        for (ApplicationDefinition application : file.applications()) {
+        for (Application application : file.applications()) {
             if (target.find(application.name()).isPresent()) {
                 throw new IOException(application.name() + " is already defined there");
             }

@@ -2,8 +2,8 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.transport.Prober;
 import java.net.InetSocketAddress;
 import java.time.Duration;

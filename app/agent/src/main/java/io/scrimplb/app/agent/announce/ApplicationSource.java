@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.deploy.Service;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
@@ -17,10 +17,10 @@ public interface ApplicationSource extends AutoCloseable {
      * <p>An unlisted application counts as deliberately removed. After a read error, a source must therefore repeat its
      * previous list and add a problem.
      *
-     * @param applications the definitions. Use a {@linkplain ApplicationDefinition#closed placeholder} for each invalid
+     * @param applications the definitions. Use a {@linkplain Application#closed placeholder} for each invalid
      *     definition, to keep its requests from reaching another application
      */
-    record Contents(List<ApplicationDefinition> applications, List<Problem> problems) {
+    record Contents(List<Application> applications, List<Problem> problems) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
 
         public Contents {

@@ -3,7 +3,7 @@ package io.scrimplb.app.agent.announce;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +16,7 @@ final class ContainerApplications implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ContainerApplications.class);
 
     private final ContainerWatcher watcher;
-    private volatile List<ApplicationDefinition> current = List.of();
+    private volatile List<Application> current = List.of();
 
     ContainerApplications(ContainerWatcher watcher) {
         this.watcher = watcher;
@@ -40,10 +40,9 @@ final class ContainerApplications implements ApplicationSource {
     @Override
     public Optional<ValueOrigin> origin(String application) {
         return current.stream()
-                .filter(one ->
-                        one.name().equals(application) && !one.application().isClosed())
+                .filter(one -> one.name().equals(application) && !one.isClosed())
                 .findFirst()
-                .map(one -> new ValueOrigin.Container(one.application().endpointName()));
+                .map(one -> new ValueOrigin.Container(one.endpointName()));
     }
 
     @Override

@@ -4,14 +4,13 @@ import io.scrimplb.app.agent.deploy.ApplicationHost;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.agent.deploy.SystemdUnit;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.proxy.check.CheckResult;
 import java.net.InetSocketAddress;
@@ -30,7 +29,7 @@ record DeployHost(
         OfferedApplications offered, Announcer announcer, ApplicationAddresses addresses, LocalApplications local)
         implements ApplicationHost, Service.Finder {
     @Override
-    public Map<String, List<ApplicationDefinition>> defined() {
+    public Map<String, List<Application>> defined() {
         return offered.defined();
     }
 
@@ -67,7 +66,7 @@ record DeployHost(
     }
 
     @Override
-    public Optional<Application> resolved(ApplicationDefinition endpoint) {
+    public Optional<Application> resolved(Application endpoint) {
         return offered.resolved(endpoint);
     }
 

@@ -1,11 +1,11 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import java.time.Duration;
@@ -36,11 +36,11 @@ final class DirectoryApplications implements ApplicationSource {
 
     /** An application that has disappeared from the directory. */
     private static final class Vanished {
-        final List<ApplicationDefinition> endpoints;
+        final List<Application> endpoints;
         final List<Problem> errorsBefore;
         boolean waited;
 
-        Vanished(List<ApplicationDefinition> endpoints, List<Problem> errorsBefore) {
+        Vanished(List<Application> endpoints, List<Problem> errorsBefore) {
             this.endpoints = endpoints;
             this.errorsBefore = errorsBefore;
         }
@@ -103,9 +103,9 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {
-        Map<String, List<ApplicationDefinition>> missing = last.applications().stream()
-                .collect(Collectors.groupingBy(ApplicationDefinition::name, HashMap::new, Collectors.toList()));
-        for (ApplicationDefinition present : reading.applications()) {
+        Map<String, List<Application>> missing = last.applications().stream()
+                .collect(Collectors.groupingBy(Application::name, HashMap::new, Collectors.toList()));
+        for (Application present : reading.applications()) {
             missing.remove(present.name());
             vanished.remove(present.name());
         }
@@ -125,7 +125,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     private void handOver(Consumer<Contents> consumer) {
         vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
-        List<ApplicationDefinition> applications = new ArrayList<>(last.applications());
+        List<Application> applications = new ArrayList<>(last.applications());
         applications.addAll(last.closed());
         List<Problem> problems = new ArrayList<>();
         byFile(last.problems()).forEach((file, errors) -> {

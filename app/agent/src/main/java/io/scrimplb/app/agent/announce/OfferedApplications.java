@@ -2,17 +2,16 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.deploy.Overlay;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.registry.LocalUpstream;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -58,7 +57,7 @@ final class OfferedApplications {
      * The original endpoint definitions, by application name. Deploying an application or putting it to sleep does not
      * change this map.
      */
-    private volatile Map<String, List<ApplicationDefinition>> defined = Map.of();
+    private volatile Map<String, List<Application>> defined = Map.of();
 
     /**
      * All endpoints, keyed by {@link #place}. Some may not be announced, such as the new target of a deploy that has
@@ -72,7 +71,6 @@ final class OfferedApplications {
      */
     private List<Application> closed = List.of();
 
-    private boolean complete = true;
     private Announcement current;
 
     /**
@@ -137,7 +135,7 @@ final class OfferedApplications {
         definitionsChanged = listener;
     }
 
-    Map<String, List<ApplicationDefinition>> defined() {
+    Map<String, List<Application>> defined() {
         return defined;
     }
 
@@ -153,11 +151,11 @@ final class OfferedApplications {
      * Looks up an endpoint's IP address and port, even if it has not been announced to the load balancers. For a
      * directory of static files, the port is the one on which we serve the files.
      */
-    Optional<Application> resolved(ApplicationDefinition endpoint) {
+    Optional<Application> resolved(Application endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
     }
 
-    private static String place(ApplicationDefinition endpoint) {
+    private static String place(Application endpoint) {
         return Application.identity(endpoint.name(), ApplicationTarget.of(endpoint));
     }
 
@@ -189,17 +187,17 @@ final class OfferedApplications {
      * @param others collects the remaining valid definitions, which are announced as they are
      * @param skipped collects the invalid definitions
      */
-    private Map<String, List<ApplicationDefinition>> read(
-            List<Problem> found, List<ApplicationDefinition> others, List<ApplicationDefinition> skipped) {
-        Map<String, List<ApplicationDefinition>> byName = new LinkedHashMap<>();
+    private Map<String, List<Application>> read(
+            List<Problem> found, List<Application> others, List<Application> skipped) {
+        Map<String, List<Application>> byName = new LinkedHashMap<>();
         origins = new HashMap<>();
         sources.forEach((source, contents) -> {
             contents.problems().forEach(problem -> found.add(ofSource(source, problem)));
-            List<ApplicationDefinition> idleLast = new ArrayList<>(contents.applications());
+            List<Application> idleLast = new ArrayList<>(contents.applications());
             idleLast.sort(Comparator.comparing(OfferedApplications::isIdleContainer));
-            for (ApplicationDefinition definition : idleLast) {
+            for (Application definition : idleLast) {
                 String name = definition.name();
-                if (definition.application().isClosed()) {
+                if (definition.isClosed()) {
                     skipped.add(definition);
                 } else if (!origins.computeIfAbsent(name, unused -> source).equals(source)) {
                     others.add(definition);
@@ -214,9 +212,8 @@ final class OfferedApplications {
         return byName;
     }
 
-    private static boolean isIdleContainer(ApplicationDefinition definition) {
-        return definition.application().isContainer()
-                && !definition.application().hasPort();
+    private static boolean isIdleContainer(Application definition) {
+        return definition.isContainer() && !definition.hasPort();
     }
 
     /** Numbers the endpoints that several sources define, because identities are unique within an announcement. */
@@ -242,40 +239,34 @@ final class OfferedApplications {
 
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
-        List<ApplicationDefinition> skipped = new ArrayList<>();
-        List<ApplicationDefinition> others = new ArrayList<>();
-        Map<String, List<ApplicationDefinition>> definitions = read(found, others, skipped);
+        List<Application> skipped = new ArrayList<>();
+        List<Application> others = new ArrayList<>();
+        Map<String, List<Application>> definitions = read(found, others, skipped);
         Overlay.Result wanted = overlay.apply(definitions);
         wanted.announced().addAll(others);
-        List<ApplicationDefinition> all = new ArrayList<>(wanted.announced());
+        List<Application> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
 
         Set<LocalApplications.Served> targets = new HashSet<>();
         all.forEach(one -> served(one).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         hosts.follow(all.stream()
-                .flatMap(definition -> Stream.ofNullable(
-                                definition.application().host())
-                        .map(host -> new HostPort(host, definition.application().applicationPort())))
+                .flatMap(definition -> Stream.ofNullable(definition.host())
+                        .map(host -> new HostPort(host, definition.applicationPort())))
                 .collect(Collectors.toSet()));
         Map<String, Application> placed = new HashMap<>();
-        Map<ApplicationDefinition, Application> byDefinition = new IdentityHashMap<>();
-        for (ApplicationDefinition one : all) {
+        Map<Application, Application> byDefinition = new IdentityHashMap<>();
+        for (Application one : all) {
             String source = origins.getOrDefault(one.name(), "");
-            if (one.local().isEmpty()
-                    && local.ports().contains(one.application().applicationPort())) {
+            if (one.local().isEmpty() && local.ports().contains(one.applicationPort())) {
                 // The definition points at an internal port that serves another application. Reject it, or clients
                 // could reach that application without passing its filters.
                 skipped.add(one);
-                found.add(ofSource(
-                        source,
-                        AgentProblem.APPLICATION_PORT_RESERVED.of(
-                                one.name(), one.application().applicationPort())));
+                found.add(
+                        ofSource(source, AgentProblem.APPLICATION_PORT_RESERVED.of(one.name(), one.applicationPort())));
             } else {
-                Application application = served(one)
-                        .map(ports::get)
-                        .map(one.application()::withPort)
-                        .orElse(one.application());
+                Application application =
+                        served(one).map(ports::get).map(one::withPort).orElse(one);
                 Application resolved = resolved(application, problem -> found.add(ofSource(source, problem)));
                 placed.putIfAbsent(place(one), resolved);
                 byDefinition.put(one, resolved);
@@ -294,12 +285,12 @@ final class OfferedApplications {
         boolean changed = !placed.equals(endpoints);
         endpoints = placed;
         List<Application> nextClosed = IntStream.range(0, skipped.size())
-                .mapToObj(i -> skipped.get(i).application().closed(i))
+                .mapToObj(i -> skipped.get(i).closed(i))
                 .toList();
         if (!applications.equals(current.applications()) || !nextClosed.equals(closed)) {
             changed = true;
             closed = nextClosed;
-            complete = applications.size() == wanted.announced().size();
+
             current = next(applications, false);
         }
         if (!definitions.equals(defined)) {
@@ -309,7 +300,7 @@ final class OfferedApplications {
         return changed;
     }
 
-    private static Optional<LocalApplications.Served> served(ApplicationDefinition application) {
+    private static Optional<LocalApplications.Served> served(Application application) {
         return application.local().map(target -> new LocalApplications.Served(application.name(), target));
     }
 
@@ -355,8 +346,7 @@ final class OfferedApplications {
     }
 
     private Announcement next(List<Application> applications, boolean leaving) {
-        return new Announcement(
-                current.revision() + 1, advertiseAddress, applications, leaving, current.tunnel(), complete);
+        return new Announcement(current.revision() + 1, advertiseAddress, applications, leaving, current.tunnel());
     }
 
     List<Problem> problems() {

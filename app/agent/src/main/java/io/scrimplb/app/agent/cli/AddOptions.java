@@ -10,7 +10,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.PasswordPrompt;
 import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.core.config.PathText;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.io.IOException;
 import java.nio.file.Files;

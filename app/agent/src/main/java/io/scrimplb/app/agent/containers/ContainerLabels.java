@@ -5,16 +5,15 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationLabels;
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigException;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.AllowSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 record ContainerLabels(
         List<Labelled> applications,
         List<Problem> problems,
-        List<ApplicationDefinition> closed,
+        List<Application> closed,
         String service,
         boolean fromTraefik,
         List<TraefikLabels.Router> routers) {
@@ -51,19 +50,14 @@ record ContainerLabels(
      *     size and timeout are larger
      * @param settings the parsed settings, with built-in defaults applied
      */
-    record Labelled(ApplicationDefinition config, ApplicationDefinition replaced, ApplicationSettings settings) {
-        Labelled(ApplicationDefinition config, ApplicationDefinition replaced) {
-            this(
-                    config,
-                    replaced,
-                    ApplicationDefaults.BUILT_IN
-                            .of("", config.application().options().settings(), refusal -> {})
-                            .orElseThrow());
+    record Labelled(Application config, Application replaced, ApplicationSettings settings) {
+        Labelled(Application config, Application replaced) {
+            this(config, replaced, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
         }
 
         /** Describes the application's routes and who can use them. */
         String exposure() {
-            Application application = config.application();
+            Application application = config;
             List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
             String routes = domains.stream()
                     .flatMap(domain -> application.paths().stream().map(domain::concat))
@@ -150,7 +144,7 @@ record ContainerLabels(
         }
         Map<String, Map<String, String>> wanted = translated ? foreign.applications() : Map.of("", Map.of());
         List<Labelled> applications = new ArrayList<>();
-        List<ApplicationDefinition> closed = new ArrayList<>();
+        List<Application> closed = new ArrayList<>();
         wanted.forEach((part, theirs) -> {
             Map<String, String> labels = new HashMap<>(theirs);
             if (has(own, PORT)) {
@@ -196,7 +190,7 @@ record ContainerLabels(
     Optional<Integer> listenPort() {
         return closed.isEmpty()
                 ? Optional.empty()
-                : Optional.ofNullable(closed.get(0).application().listenPort());
+                : Optional.ofNullable(closed.get(0).listenPort());
     }
 
     /** Returns a copy with no applications and with {@code reason} added to the problems. */
@@ -240,7 +234,7 @@ record ContainerLabels(
             labels.putIfAbsent("always-reuse", "false");
         }
         // Parse before checking for required labels, so that a misspelled label is not reported as missing.
-        ApplicationDefinition config = ApplicationLabels.read(container.name(), labels);
+        Application config = ApplicationLabels.read(container.name(), labels);
         if (!has(labels, ROUTES)) {
             throw missing(
                     container,

@@ -8,13 +8,12 @@ import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.Origin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -72,8 +71,7 @@ final class ContainerTable {
      * @param applications the definitions of the newest container first, and those of deleted containers last
      * @param containers maps an application's name to the IDs of the containers to stop when it is idle
      */
-    record Result(
-            List<ApplicationDefinition> applications, List<Problem> problems, Map<String, List<String>> containers) {
+    record Result(List<Application> applications, List<Problem> problems, Map<String, List<String>> containers) {
         static final Result NONE = new Result(List.of(), List.of(), Map.of());
     }
 
@@ -114,8 +112,7 @@ final class ContainerTable {
 
         /** Returns the container's address, or empty if it is not ready for requests. */
         Optional<Way> wayTo(Labelled application) {
-            return Optional.ofNullable(
-                            ways.get(application.config().application().applicationPort()))
+            return Optional.ofNullable(ways.get(application.config().applicationPort()))
                     .filter(way -> isUp());
         }
 
@@ -287,7 +284,7 @@ final class ContainerTable {
             }
             for (Labelled application : applications) {
                 routes.add(service + ": " + application.exposure());
-                if (!application.config().application().paths().contains("/")) {
+                if (!application.config().paths().contains("/")) {
                     notes.add("Note: unlike in Traefik, a prefix matches whole segments, so /api does not get /api2");
                 }
             }
@@ -328,8 +325,8 @@ final class ContainerTable {
             entry.labels.applications().stream()
                     .map(one -> new Port(
                             entry.container,
-                            one.config().application().applicationPort(),
-                            !one.config().application().protocol().usesTcp()))
+                            one.config().applicationPort(),
+                            !one.config().protocol().usesTcp()))
                     .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.ways.containsKey(port.number()))
                     .forEach(ports::add);
         }
@@ -362,7 +359,7 @@ final class ContainerTable {
         entries.values().stream().sorted(OLDEST_FIRST).forEach(entry -> present.put(entry, checked(entry)));
         followReadiness(present, now);
 
-        List<ApplicationDefinition> definitions = new ArrayList<>();
+        List<Application> definitions = new ArrayList<>();
         List<Problem> problems = new ArrayList<>();
         Map<String, List<Entry>> byApplication = new TreeMap<>();
         for (Deleted gone : deleted) {
@@ -444,10 +441,9 @@ final class ContainerTable {
         return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
     }
 
-    private ApplicationDefinition definition(Container container, Labelled application, Optional<Way> found) {
-        NamedEndpoint endpoint = NamedEndpoint.of(
-                        ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null)
-                .withCreated(container.created());
+    private Application definition(Container container, Labelled application, Optional<Way> found) {
+        NamedEndpoint endpoint =
+                NamedEndpoint.of(ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null);
         if (found.isEmpty()) {
             boolean beingReplaced =
                     interruptions.containsKey(application.config().name());
@@ -458,11 +454,10 @@ final class ContainerTable {
         return application.config().at(way.address().getPort(), endpoint.at(host, way.network()));
     }
 
-    private static ApplicationDefinition withOrigin(
-            ApplicationDefinition definition, Container container, ContainerLabels labels) {
+    private static Application withOrigin(Application definition, Container container, ContainerLabels labels) {
         var origin = new Origin(
                 Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
-        return definition.withApplication(definition.application().withOrigin(origin));
+        return definition.withOrigin(origin);
     }
 
     /**
@@ -482,10 +477,10 @@ final class ContainerTable {
                 : Optional.of(AgentProblem.CONTAINER_STOPPED.of(QuotedText.printable(newest.container.name()), name));
     }
 
-    private static Optional<Problem> trouble(Entry entry, String name, ApplicationDefinition definition, Instant now) {
+    private static Optional<Problem> trouble(Entry entry, String name, Application definition, Instant now) {
         String container = QuotedText.printable(entry.container.name());
-        int port = definition.application().applicationPort();
-        boolean tcp = definition.application().protocol().usesTcp();
+        int port = definition.applicationPort();
+        boolean tcp = definition.protocol().usesTcp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
         List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;

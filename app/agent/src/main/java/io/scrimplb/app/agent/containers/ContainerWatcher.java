@@ -10,9 +10,9 @@ import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.seed.io.Backoff;
@@ -106,7 +106,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
-    private BiConsumer<List<ApplicationDefinition>, List<Problem>> consumer = (applications, problems) -> {};
+    private BiConsumer<List<Application>, List<Problem>> consumer = (applications, problems) -> {};
     private CompletableFuture<?> subscription = CompletableFuture.completedFuture(null);
     private final Set<String> toInspect = new LinkedHashSet<>();
     private final Set<String> inspecting = new HashSet<>();
@@ -156,7 +156,7 @@ public final class ContainerWatcher implements AutoCloseable {
      *
      * @param changed receives the applications and the problems; never called concurrently
      */
-    public void start(BiConsumer<List<ApplicationDefinition>, List<Problem>> changed) {
+    public void start(BiConsumer<List<Application>, List<Problem>> changed) {
         worker.execute(() -> {
             consumer = changed;
             connect();

@@ -1,8 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;
 import io.scrimplb.proxy.check.CheckResult;
 import java.util.List;
@@ -20,7 +19,7 @@ public interface ApplicationHost {
      * Returns the endpoints of each application, keyed by application name, as the user defined them. Changes made by
      * deploys are not included.
      */
-    Map<String, List<ApplicationDefinition>> defined();
+    Map<String, List<Application>> defined();
 
     /** Returns where the application is defined, with one entry for each kind of source that has it. */
     List<String> sourcesOf(String application);
@@ -35,7 +34,7 @@ public interface ApplicationHost {
      * Resolves an endpoint's definition to the port and address at which it can be reached. This also works for an
      * endpoint that is not currently announced to the load balancers.
      */
-    Optional<Application> resolved(ApplicationDefinition endpoint);
+    Optional<Application> resolved(Application endpoint);
 
     /**
      * Tells the load balancers, for each application, whether to forward new requests or make them wait. See {@link

@@ -1,15 +1,10 @@
 package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.Application;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -30,7 +25,7 @@ record DeployRecord(
     record Canary(@JsonUnwrapped Release release, int percent) {}
 
     /** Returns the initial record for an application that has never been deployed. */
-    static DeployRecord of(List<ApplicationDefinition> defined) {
+    static DeployRecord of(List<Application> defined) {
         Release release = Release.of(defined);
         return new DeployRecord(
                 Release.targets(defined), release.version(), release, Optional.empty(), Optional.empty());
@@ -43,7 +38,7 @@ record DeployRecord(
      * @param defined the current definition
      * @return the updated record, or empty if it is obsolete
      */
-    Optional<DeployRecord> following(List<ApplicationDefinition> defined) {
+    Optional<DeployRecord> following(List<Application> defined) {
         if (!Release.targets(defined).equals(definedTargets)) {
             return Optional.empty();
         }
@@ -77,37 +72,11 @@ record DeployRecord(
     }
 
     /** Returns the endpoints to announce. */
-    List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
-        List<ApplicationDefinition> all = new ArrayList<>(current.endpoints(defined));
+    List<Application> endpoints(List<Application> defined) {
+        List<Application> all = new ArrayList<>(current.endpoints(defined));
         canary.ifPresent(trial -> trial.release()
                 .endpoints(defined)
-                .forEach(endpoint ->
-                        all.add(endpoint.withApplication(asCanary(endpoint.application(), trial.percent())))));
+                .forEach(endpoint -> all.add(ApplicationSettings.asCanary(endpoint, trial.percent()))));
         return all;
-    }
-
-    /**
-     * Returns a copy of the application as a canary for the given percentage of clients. The version compatibility
-     * check ({@code rollout.gate}) is disabled so that it cannot block the canary.
-     */
-    private static Application asCanary(Application application, int percent) {
-        ApplicationOptions options = application.options();
-        JsonTrees json = new JsonTrees();
-        try {
-            ObjectNode settings = (ObjectNode) json.readTree(Objects.requireNonNullElse(options.settings(), "{}"));
-            ObjectNode rollout =
-                    settings.get("rollout") instanceof ObjectNode own ? own : settings.putObject("rollout");
-            rollout.put("canary", percent + "%").put("gate", false).remove("automatic");
-            return application.withOptions(options.withSettings(ascii(json.text(settings))));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot parse settings that this process wrote", e);
-        }
-    }
-
-    /** Escapes non-ASCII characters, which are not allowed in announced settings. */
-    private static String ascii(String json) {
-        StringBuilder text = new StringBuilder(json.length());
-        json.chars().forEach(c -> text.append(c < 0x7f ? String.valueOf((char) c) : String.format("\\u%04x", c)));
-        return text.toString();
     }
 }

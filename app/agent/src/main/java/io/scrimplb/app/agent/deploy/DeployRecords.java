@@ -1,9 +1,9 @@
 package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.seed.io.JsonBinding;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
@@ -44,7 +44,7 @@ final class DeployRecords {
         return Map.copyOf(records);
     }
 
-    DeployRecord of(List<ApplicationDefinition> defined) {
+    DeployRecord of(List<Application> defined) {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))
                 .orElseGet(() -> DeployRecord.of(defined));
@@ -56,20 +56,18 @@ final class DeployRecords {
      *
      * @return a matching endpoint of each application, sorted by application name
      */
-    Map<String, ApplicationDefinition> usersOf(
-            List<ApplicationDefinition> endpoints, Map<String, List<ApplicationDefinition>> definitions) {
+    Map<String, Application> usersOf(List<Application> endpoints, Map<String, List<Application>> definitions) {
         List<String> targets =
                 endpoints.stream().map(DeployRecords::normalizedTarget).toList();
-        Map<String, ApplicationDefinition> users = new TreeMap<>();
+        Map<String, Application> users = new TreeMap<>();
         definitions.values().stream()
                 .flatMap(defined -> of(defined).endpoints(defined).stream())
-                .filter(endpoint ->
-                        endpoint.application().protocol().usesTcp() && targets.contains(normalizedTarget(endpoint)))
+                .filter(endpoint -> endpoint.protocol().usesTcp() && targets.contains(normalizedTarget(endpoint)))
                 .forEach(endpoint -> users.putIfAbsent(endpoint.name(), endpoint));
         return users;
     }
 
-    private static String normalizedTarget(ApplicationDefinition endpoint) {
+    private static String normalizedTarget(Application endpoint) {
         return ApplicationTarget.of(endpoint).replaceFirst("^(localhost|127\\.0\\.0\\.1|\\[::1]):", "");
     }
 
@@ -97,10 +95,10 @@ final class DeployRecords {
      * Updates the saved state of {@code scrimp deploy} after applications are edited or deleted. An application that we
      * have not seen since startup does not count as deleted. Its file may merely have failed to load.
      */
-    void follow(Map<String, List<ApplicationDefinition>> definitions) {
+    void follow(Map<String, List<Application>> definitions) {
         Map<String, DeployRecord> before = all();
         before.forEach((name, record) -> {
-            List<ApplicationDefinition> defined = definitions.get(name);
+            List<Application> defined = definitions.get(name);
             Optional<DeployRecord> next = defined == null
                     ? Optional.of(record).filter(unused -> !present.contains(name))
                     : record.following(defined);

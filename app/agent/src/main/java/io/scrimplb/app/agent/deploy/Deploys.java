@@ -1,12 +1,12 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.VersionState;
@@ -73,7 +73,7 @@ public final class Deploys implements Feature, MembershipEvents {
     /** The latest deploy of each application. Finished deploys are kept so that the CLI can fetch the result. */
     private final Map<String, Deploy> deploys = new HashMap<>();
 
-    private Map<String, List<ApplicationDefinition>> followed = Map.of();
+    private Map<String, List<Application>> followed = Map.of();
     private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     /**
@@ -150,7 +150,7 @@ public final class Deploys implements Feature, MembershipEvents {
     public CompletableFuture<DeployStatus> begin(String application, DeployRequest request) {
         return worker.submit(() -> {
             long now = nanoTime.getAsLong();
-            List<ApplicationDefinition> defined = definitionForDeploy(application);
+            List<Application> defined = definitionForDeploy(application);
             Deploy deploy = request.target().isEmpty()
                     ? new RestartDeploy(host, sleepers, records, defined, request, now)
                     : switchTo(defined, request, now);
@@ -169,9 +169,9 @@ public final class Deploys implements Feature, MembershipEvents {
         }
     }
 
-    private List<ApplicationDefinition> definitionForDeploy(String application) throws DeployRefused {
+    private List<Application> definitionForDeploy(String application) throws DeployRefused {
         checkNotDeploying(application);
-        List<ApplicationDefinition> defined = host.defined().get(application);
+        List<Application> defined = host.defined().get(application);
         if (defined == null) {
             throw DeployRefused.unknown("this machine has no application with that name");
         }
@@ -180,13 +180,12 @@ public final class Deploys implements Feature, MembershipEvents {
             throw DeployRefused.because(application + " is defined by " + String.join(" and by ", sources)
                     + "; keep only one of these definitions");
         }
-        if (!defined.get(0).application().protocol().usesTcp()) {
+        if (!defined.get(0).protocol().usesTcp()) {
             throw DeployRefused.because(
                     application + " uses UDP, which 'scrimp deploy' does not support; restart the application yourself,"
                             + " or edit its definition to change the target");
         }
-        if (defined.stream()
-                .noneMatch(one -> Overlay.hasAddress(one) || one.application().endpoint() != null)) {
+        if (defined.stream().noneMatch(one -> Overlay.hasAddress(one) || one.endpoint() != null)) {
             throw DeployRefused.because(
                     application + " has no endpoint to restart or move, because a filter such as a redirect answers all"
                             + " its requests; edit its definition instead");
@@ -201,7 +200,7 @@ public final class Deploys implements Feature, MembershipEvents {
         return defined;
     }
 
-    private Deploy switchTo(List<ApplicationDefinition> defined, DeployRequest request, long now) throws DeployRefused {
+    private Deploy switchTo(List<Application> defined, DeployRequest request, long now) throws DeployRefused {
         String name = defined.get(0).name();
         if (host.isInContainers(name) || Overlay.sleepOf(defined).isPresent()) {
             throw DeployRefused.because(name
@@ -308,7 +307,7 @@ public final class Deploys implements Feature, MembershipEvents {
     public CompletableFuture<DeployStatus> decide(
             String application, boolean promote, Optional<String> version, boolean dryRun) {
         return worker.submit(() -> {
-                    List<ApplicationDefinition> defined = host.defined().get(application);
+                    List<Application> defined = host.defined().get(application);
                     DeployRecord record = defined == null ? null : records.of(defined);
                     Release winner = record == null
                             ? null
@@ -388,7 +387,7 @@ public final class Deploys implements Feature, MembershipEvents {
     }
 
     private void follow(long now) {
-        Map<String, List<ApplicationDefinition>> definitions = host.defined();
+        Map<String, List<Application>> definitions = host.defined();
         if (!definitions.equals(followed)) {
             followed = definitions;
             records.follow(definitions);

@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.proxy.check.CheckResult;
 import java.util.HashSet;
 import java.util.List;
@@ -43,7 +42,7 @@ final class HealthWait {
      *
      * @return true if there is at least one endpoint to check and all of them have passed
      */
-    boolean hasPassed(List<ApplicationDefinition> endpoints, long nowNanos) {
+    boolean hasPassed(List<Application> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()
                 .flatMap(one -> host.resolved(one).stream())
                 .filter(Application::hasPort)

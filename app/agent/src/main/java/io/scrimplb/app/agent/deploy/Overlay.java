@@ -1,10 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.SleepConfig;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.NamedEndpoint;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,10 +37,7 @@ public final class Overlay {
      *     unfinished requests
      * @param kept a placeholder endpoint that keeps the application's routes in place while there are no real endpoints
      */
-    record Extras(
-            List<ApplicationDefinition> standby,
-            List<ApplicationDefinition> hidden,
-            Optional<ApplicationDefinition> kept) {
+    record Extras(List<Application> standby, List<Application> hidden, Optional<Application> kept) {
         static final Extras NONE = new Extras(List.of(), List.of(), Optional.empty());
     }
 
@@ -51,7 +46,7 @@ public final class Overlay {
      *
      * @param hidden unannounced endpoints that must stay reachable for health checks or unfinished requests
      */
-    public record Result(List<ApplicationDefinition> announced, List<ApplicationDefinition> hidden) {}
+    public record Result(List<Application> announced, List<Application> hidden) {}
 
     private final Map<String, DeployRecord> records;
     private final Map<String, Extras> extras;
@@ -73,7 +68,7 @@ public final class Overlay {
      * Returns the settings for stopping an idle application. Returns empty unless all endpoints have the same sleep
      * settings.
      */
-    static Optional<SleepConfig> sleepOf(List<ApplicationDefinition> endpoints) {
+    static Optional<SleepConfig> sleepOf(List<Application> endpoints) {
         return endpoints
                 .get(0)
                 .sleep()
@@ -84,11 +79,11 @@ public final class Overlay {
      * Returns whether the endpoint has an address. A stopped container has none, and neither does an application that
      * only serves a fixed response.
      */
-    static boolean hasAddress(ApplicationDefinition endpoint) {
-        return endpoint.application().hasPort() || endpoint.local().isPresent();
+    static boolean hasAddress(Application endpoint) {
+        return endpoint.hasPort() || endpoint.local().isPresent();
     }
 
-    private List<ApplicationDefinition> deployed(List<ApplicationDefinition> defined) {
+    private List<Application> deployed(List<Application> defined) {
         return Optional.ofNullable(records.get(defined.get(0).name()))
                 .flatMap(record -> record.following(defined))
                 .map(record -> record.endpoints(defined))
@@ -100,7 +95,7 @@ public final class Overlay {
      *
      * @param definitions the endpoints of each application, keyed by application name
      */
-    public Result apply(Map<String, List<ApplicationDefinition>> definitions) {
+    public Result apply(Map<String, List<Application>> definitions) {
         Result result = new Result(new ArrayList<>(), new ArrayList<>());
         definitions.forEach((name, defined) -> add(name, defined, result));
         extras.forEach((name, extra) -> extra.kept()
@@ -109,8 +104,8 @@ public final class Overlay {
         return result;
     }
 
-    private void add(String name, List<ApplicationDefinition> defined, Result to) {
-        List<ApplicationDefinition> endpoints = deployed(defined);
+    private void add(String name, List<Application> defined, Result to) {
+        List<Application> endpoints = deployed(defined);
         Extras extra = extras.getOrDefault(name, Extras.NONE);
         boolean sleeps = sleepOf(defined).isPresent();
         boolean missing =
@@ -129,16 +124,11 @@ public final class Overlay {
      * Returns the placeholder that we announce to the load balancers while an endpoint is stopped. A stopped
      * container's address is omitted, because another container may reuse it.
      */
-    private static ApplicationDefinition stopped(ApplicationDefinition endpoint) {
-        Application application = endpoint.application();
-        boolean ownPort = application.endpoint() == null && application.hasPort();
-        // Keep the creation time, which load balancers use to recognize a container.
-        long createdMillis =
-                application.endpoint() == null ? 0 : application.endpoint().createdMillis();
-        Application placeholder = application.at(
-                ownPort ? application.applicationPort() : UNUSED_PORT,
-                NamedEndpoint.of(Application.STOPPED, null).withCreated(Instant.ofEpochMilli(createdMillis)));
-        return new ApplicationDefinition(placeholder, Optional.empty(), endpoint.sleep(), List.of());
+    private static Application stopped(Application endpoint) {
+        boolean ownPort = endpoint.endpoint() == null && endpoint.hasPort();
+        return endpoint.at(
+                        ownPort ? endpoint.applicationPort() : UNUSED_PORT, NamedEndpoint.of(Application.STOPPED, null))
+                .withoutLocal();
     }
 
     @Override

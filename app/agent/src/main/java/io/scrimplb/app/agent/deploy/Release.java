@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.model.application.Application;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,19 +25,17 @@ record Release(String target, String version) {
      * Returns a release that overrides nothing, so the application keeps the endpoints and version given in its
      * definition.
      */
-    static Release of(List<ApplicationDefinition> defined) {
-        return new Release(
-                AS_DEFINED,
-                Objects.requireNonNullElse(defined.get(0).application().version(), ""));
+    static Release of(List<Application> defined) {
+        return new Release(AS_DEFINED, Objects.requireNonNullElse(defined.get(0).version(), ""));
     }
 
     /** Returns the targets of the endpoints as a sorted, comma-separated list. */
-    static String targets(List<ApplicationDefinition> endpoints) {
+    static String targets(List<Application> endpoints) {
         return endpoints.stream().map(ApplicationTarget::of).sorted().collect(Collectors.joining(", "));
     }
 
     /** Formats the targets of the endpoints for use in a message, such as "port 3000". */
-    static String label(List<ApplicationDefinition> endpoints) {
+    static String label(List<Application> endpoints) {
         String targets = targets(endpoints);
         return targets.matches("[0-9]+") ? "port " + targets : targets;
     }
@@ -51,15 +49,14 @@ record Release(String target, String version) {
      *
      * @throws IllegalArgumentException if the target is incompatible with the definition
      */
-    List<ApplicationDefinition> endpoints(List<ApplicationDefinition> defined) {
+    List<Application> endpoints(List<Application> defined) {
         if (equals(of(defined))) {
             return defined;
         }
-        List<ApplicationDefinition> placed =
+        List<Application> placed =
                 target.equals(AS_DEFINED) ? defined : List.of(ApplicationTarget.move(defined.get(0), target));
         return placed.stream()
-                .map(endpoint -> endpoint.withApplication(
-                        endpoint.application().withVersion(versionOrNone().orElse(null))))
+                .map(endpoint -> endpoint.withVersion(versionOrNone().orElse(null)))
                 .toList();
     }
 

@@ -1,9 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
@@ -40,7 +39,7 @@ final class RestartDeploy implements Deploy {
     private final String name;
 
     /** An endpoint of each application that the restart interrupts, by application name. */
-    private final Map<String, ApplicationDefinition> affected;
+    private final Map<String, Application> affected;
 
     private Phase phase = Phase.DRAINING;
     private Duration healthLimit = Duration.ZERO;
@@ -50,14 +49,14 @@ final class RestartDeploy implements Deploy {
             ApplicationHost host,
             Sleepers sleepers,
             DeployRecords records,
-            List<ApplicationDefinition> defined,
+            List<Application> defined,
             DeployRequest request,
             long nowNanos) {
         this.host = host;
         this.sleepers = sleepers;
         this.records = records;
         this.request = request;
-        List<ApplicationDefinition> endpoints = records.of(defined).endpoints(defined);
+        List<Application> endpoints = records.of(defined).endpoints(defined);
         this.name = endpoints.get(0).name();
         this.affected = records.usersOf(endpoints, host.defined());
         affected.put(name, endpoints.get(0));
@@ -176,7 +175,7 @@ final class RestartDeploy implements Deploy {
     }
 
     private void check(long nowNanos) {
-        List<ApplicationDefinition> defined = host.defined().get(name);
+        List<Application> defined = host.defined().get(name);
         Optional<String> unstarted =
                 sleepers.failure(name).map(error -> "could not be started, so its clients get 503: " + error);
         if (defined != null

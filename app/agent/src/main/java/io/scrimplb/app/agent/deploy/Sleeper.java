@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.condition.FleetUsage;
@@ -84,7 +84,7 @@ final class Sleeper {
 
     private final ApplicationHost host;
     private final Service service;
-    private Map<String, List<ApplicationDefinition>> applications = Map.of();
+    private Map<String, List<Application>> applications = Map.of();
     private State state = State.UNKNOWN;
     private long sinceNanos;
     private long usedNanos;
@@ -118,7 +118,7 @@ final class Sleeper {
     }
 
     /** Sets the applications that the service runs. The map holds the endpoints for each application name. */
-    void follow(Map<String, List<ApplicationDefinition>> next) {
+    void follow(Map<String, List<Application>> next) {
         // If the endpoints have changed, a container may have started or exited. Schedule a check of whether the
         // service is running.
         lookDue |= !next.equals(applications);

@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.HoldMode;
@@ -42,8 +42,8 @@ final class Sleepers {
      *
      * @param definitions the current definitions, by application name
      */
-    void follow(Map<String, List<ApplicationDefinition>> definitions, DeployRecords records, long nowNanos) {
-        Map<String, Map<String, List<ApplicationDefinition>>> groups = new HashMap<>();
+    void follow(Map<String, List<Application>> definitions, DeployRecords records, long nowNanos) {
+        Map<String, Map<String, List<Application>>> groups = new HashMap<>();
         List<Problem> found = new ArrayList<>();
         byApplication.clear();
         definitions.forEach((name, defined) -> {
@@ -63,7 +63,7 @@ final class Sleepers {
         });
         ofDefinitions = found;
         for (Map.Entry<String, Sleeper> entry : Map.copyOf(sleepers).entrySet()) {
-            Map<String, List<ApplicationDefinition>> group = groups.get(entry.getKey());
+            Map<String, List<Application>> group = groups.get(entry.getKey());
             if (group != null) {
                 entry.getValue().follow(group);
             } else {
@@ -77,7 +77,7 @@ final class Sleepers {
      * Handles the removal of a {@code sleep-after} setting. If the systemd unit is asleep, it is started now, because
      * requests will no longer wake it.
      */
-    private void dismiss(Sleeper sleeper, Map<String, List<ApplicationDefinition>> definitions) {
+    private void dismiss(Sleeper sleeper, Map<String, List<Application>> definitions) {
         boolean needed = sleeper.applications().stream()
                 .anyMatch(name -> definitions.containsKey(name)
                         && !byApplication.containsKey(name)

@@ -1,10 +1,9 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
 import io.scrimplb.membership.ApplicationUsage.OfEndpoint;
 import io.scrimplb.membership.HoldMode;
@@ -51,7 +50,7 @@ final class SwitchDeploy implements Deploy {
 
     private final ApplicationHost host;
     private final DeployRecords records;
-    private final List<ApplicationDefinition> defined;
+    private final List<Application> defined;
     private final DeployRequest request;
     private final Kind kind;
     private final DeployProgress progress;
@@ -61,11 +60,11 @@ final class SwitchDeploy implements Deploy {
     private Release wanted;
 
     /** All endpoints of the release being deployed, including those already in use. */
-    private final List<ApplicationDefinition> coming;
+    private final List<Application> coming;
 
-    private final List<ApplicationDefinition> fresh;
+    private final List<Application> fresh;
 
-    private List<ApplicationDefinition> leaving = List.of();
+    private List<Application> leaving = List.of();
     private Phase phase = Phase.CHECKING;
     private CompletableFuture<Optional<String>> saved = new CompletableFuture<>();
 
@@ -73,7 +72,7 @@ final class SwitchDeploy implements Deploy {
     SwitchDeploy(
             ApplicationHost host,
             DeployRecords records,
-            List<ApplicationDefinition> defined,
+            List<Application> defined,
             Release wanted,
             DeployRequest request,
             Kind kind,
@@ -95,8 +94,7 @@ final class SwitchDeploy implements Deploy {
         }
     }
 
-    private static List<ApplicationDefinition> without(
-            List<ApplicationDefinition> these, List<ApplicationDefinition> others) {
+    private static List<Application> without(List<Application> these, List<Application> others) {
         Set<String> targets = others.stream().map(ApplicationTarget::of).collect(Collectors.toSet());
         return these.stream()
                 .filter(one -> !targets.contains(ApplicationTarget.of(one)))
@@ -117,10 +115,10 @@ final class SwitchDeploy implements Deploy {
     public Overlay.Extras extras(String application) {
         // Give the new endpoints weight 0, so that load balancers can test them without sending traffic. Keep the old
         // version name to avoid starting a rollout.
-        List<ApplicationDefinition> standby = fresh.stream()
-                .map(endpoint -> endpoint.withApplication(endpoint.application()
-                        .withVersion(before.current().versionOrNone().orElse(null))
-                        .withWeight(0)))
+        List<Application> standby = fresh.stream()
+                .map(endpoint -> endpoint.withVersion(
+                                before.current().versionOrNone().orElse(null))
+                        .withWeight(0))
                 .toList();
         return switch (phase) {
             case CHECKING -> new Overlay.Extras(List.of(), fresh, Optional.empty());
@@ -136,7 +134,7 @@ final class SwitchDeploy implements Deploy {
                 fail("the deploy was interrupted");
                 return;
             }
-            if (!ApplicationDefinition.haveSameContent(defined, host.defined().getOrDefault(name, List.of()))) {
+            if (!Application.haveSameContent(defined, host.defined().getOrDefault(name, List.of()))) {
                 fail("the definition of " + name + " was edited during the deploy");
                 return;
             }
@@ -285,15 +283,14 @@ final class SwitchDeploy implements Deploy {
      * Returns the names of the load balancers that do not yet report all {@code endpoints} in the {@code expected}
      * state.
      */
-    private List<String> lacking(
-            FleetUsage usage, List<ApplicationDefinition> endpoints, Predicate<OfEndpoint> expected) {
+    private List<String> lacking(FleetUsage usage, List<Application> endpoints, Predicate<OfEndpoint> expected) {
         return endpoints.stream()
                 .flatMap(endpoint -> usage.lacking(among(List.of(endpoint)).and(expected)).stream())
                 .distinct()
                 .toList();
     }
 
-    private Predicate<OfEndpoint> among(List<ApplicationDefinition> endpoints) {
+    private Predicate<OfEndpoint> among(List<Application> endpoints) {
         Set<String> names = endpoints.stream()
                 .flatMap(one -> host.resolved(one).stream())
                 .map(Application::endpointName)

@@ -4,7 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

@@ -2,10 +2,10 @@ package io.scrimplb.app.agent.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
 import io.scrimplb.app.core.config.ApplicationFlag;
 import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoryApplicationsTest {
-    private static final ApplicationDefinition ADMIN =
+    private static final Application ADMIN =
             ApplicationFlag.parse("admin=3000,a.test/admin").toConfig();
     private static final Problem BROKEN =
             SettingProblem.VALUE_INVALID.at(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
@@ -28,9 +28,9 @@ final class DirectoryApplicationsTest {
     private final ManualWorker worker = new ManualWorker();
     private final DirectoryApplications source = new DirectoryApplications(
             new ApplicationDirectory(Path.of("unused"), List.of(), List.of()), Optional.empty(), worker);
-    private final List<List<ApplicationDefinition>> handed = new ArrayList<>();
+    private final List<List<Application>> handed = new ArrayList<>();
 
-    private void read(List<Problem> errors, ApplicationDefinition... applications) {
+    private void read(List<Problem> errors, Application... applications) {
         source.read(
                 new ApplicationDirectory.Reading(List.of(applications), errors, List.of()),
                 contents -> handed.add(contents.applications()));

@@ -6,17 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,16 +42,16 @@ final class ContainerLabelsTest {
         return read(json);
     }
 
-    private static ApplicationDefinition only(ContainerLabels read) {
+    private static Application only(ContainerLabels read) {
         assertThat(read.problems()).isEmpty();
         assertThat(read.applications()).hasSize(1);
         return read.applications().get(0).config();
     }
 
-    private static String routes(ApplicationDefinition application) {
-        return application.name() + " " + application.application().domains() + " "
-                + application.application().paths() + " "
-                + application.application().applicationPort();
+    private static String routes(Application application) {
+        return application.name() + " " + application.domains() + " "
+                + application.paths() + " "
+                + application.applicationPort();
     }
 
     private static void assertRefused(ContainerLabels read, String words) {
@@ -67,24 +65,24 @@ final class ContainerLabelsTest {
 
     @Test
     void theDomainsAreEnoughWithOnePort() {
-        ApplicationDefinition application = only(read("scrimp.domains=a.test, b.test"));
+        Application application = only(read("scrimp.domains=a.test, b.test"));
 
         assertThat(routes(application)).isEqualTo("web [a.test, b.test] [/] 3000");
-        assertThat(application.application().options().settings()).contains("\"always-reuse\":\"false\"");
+        assertThat(TestSettings.text(application.options().settings())).contains("\"always-reuse\":\"false\"");
     }
 
     @Test
     void severalPortsNeedALabel() {
         ObjectNode json = container("web", "172.17.0.2", 3000, DOMAIN);
         json.withObject("/Config/ExposedPorts").putObject("53/udp");
-        assertThat(only(read(json)).application().applicationPort()).isEqualTo(3000);
+        assertThat(only(read(json)).applicationPort()).isEqualTo(3000);
 
         json.withObject("/Config/ExposedPorts").putObject("9090/tcp");
         assertRefused(
                 read(json), "scrimp.port: is required, because the container exposes several ports: [3000, 9090]");
 
         json.withObject("/Config/Labels").put("scrimp.port", "9090");
-        assertThat(only(read(json)).application().applicationPort()).isEqualTo(9090);
+        assertThat(only(read(json)).applicationPort()).isEqualTo(9090);
     }
 
     @Test
@@ -93,7 +91,7 @@ final class ContainerLabelsTest {
         assertRefused(read(json), "exposes no UDP port");
 
         json.withObject("/Config/ExposedPorts").putObject("53/udp");
-        assertThat(only(read(json)).application().applicationPort()).isEqualTo(53);
+        assertThat(only(read(json)).applicationPort()).isEqualTo(53);
         assertThat(only(read("scrimp.listen-port=8053", "scrimp.port=53/udp"))).isEqualTo(only(read(json)));
         assertRefused(
                 read("scrimp.listen-port=8053", "scrimp.port=53/udp", "scrimp.sleep-after=1h"),
@@ -120,7 +118,7 @@ final class ContainerLabelsTest {
                 {name: web, port: 3000, domains: a.test, version: 1.2.0, always-reuse: "false", health: {path: /up, expected-status: ["200", "204"]},
                  filters: [{allow: [10.0.0.0/8, "fd00::/8"]}, {auth: {users: {anna@a.test: "%s"}}}]}
                 """.formatted(hash));
-        ApplicationDefinition file = new ApplicationDirectory(directory, List.of(), List.of())
+        Application file = new ApplicationDirectory(directory, List.of(), List.of())
                 .read()
                 .applications()
                 .get(0);
@@ -135,17 +133,11 @@ final class ContainerLabelsTest {
                         + "}}}]"),
                 List.of("scrimp.filters=- allow: [10.0.0.0/8, 'fd00::/8']\n- auth:\n    users: {anna@a.test: " + hash
                         + "}"))) {
-            ApplicationDefinition labelled =
+            Application labelled =
                     only(read(Stream.concat(common.stream(), filters.stream()).toArray(String[]::new)));
 
-            assertThat(labelled.application().version())
-                    .isEqualTo(file.application().version());
-            assertThat(new JsonTrees()
-                            .readTree(Objects.requireNonNull(
-                                    labelled.application().options().settings())))
-                    .isEqualTo(new JsonTrees()
-                            .readTree(Objects.requireNonNull(
-                                    file.application().options().settings())));
+            assertThat(labelled.version()).isEqualTo(file.version());
+            assertThat(labelled.options().settings()).isEqualTo(file.options().settings());
         }
     }
 
@@ -173,10 +165,9 @@ final class ContainerLabelsTest {
     void oneConditionOfUnlessNeedsNoNumber() {
         String allow = "scrimp.filters.0.allow=10.0.0.1";
 
-        assertThat(only(read(DOMAIN, allow, "scrimp.filters.0.unless.paths=/a,/b"))
-                        .application()
+        assertThat(TestSettings.text(only(read(DOMAIN, allow, "scrimp.filters.0.unless.paths=/a,/b"))
                         .options()
-                        .settings())
+                        .settings()))
                 .contains("\"unless\":{\"paths\":[\"/a\",\"/b\"]}");
         assertRefused(
                 read(DOMAIN, allow, "scrimp.filters.0.unless.methods=GET", "scrimp.filters.0.unless.0.paths=/a"),
@@ -187,9 +178,7 @@ final class ContainerLabelsTest {
     void aContainerDoesNotGetAllHostsByMistake() {
         assertRefused(read("scrimp.domains="), "is empty");
         assertRefused(read("scrimp.port=80"), "scrimp.domains: is required");
-        assertThat(only(read("scrimp.protocol=tcp", "scrimp.listen-port=8500"))
-                        .application()
-                        .domains())
+        assertThat(only(read("scrimp.protocol=tcp", "scrimp.listen-port=8500")).domains())
                 .isEmpty();
     }
 
@@ -264,16 +253,12 @@ final class ContainerLabelsTest {
 
         assertRefused(read, "middlewares.auth.digestauth");
         assertThat(read.problems().toString()).doesNotContain("anna:hash");
-        assertThat(read.closed())
-                .singleElement()
-                .extracting(ApplicationDefinition::application)
-                .extracting(Application::paths)
-                .isEqualTo(List.of("/admin"));
+        assertThat(read.closed()).singleElement().extracting(Application::paths).isEqualTo(List.of("/admin"));
     }
 
     @Test
     void theUsualComposeFileOfTraefikIsOneApplication() {
-        ApplicationDefinition application = only(read(
+        Application application = only(read(
                 "traefik.enable=true",
                 "traefik.docker.network=proxy",
                 "traefik.http.routers.plain.rule=Host(`a.test`)",
@@ -288,8 +273,8 @@ final class ContainerLabelsTest {
                 "scrimp.weight=7"));
 
         assertThat(routes(application)).isEqualTo("web [a.test] [/] 8443");
-        assertThat(application.application().protocol()).isEqualTo(ApplicationProtocol.H2C);
-        assertThat(application.application().weight()).isEqualTo(7);
+        assertThat(application.protocol()).isEqualTo(ApplicationProtocol.H2C);
+        assertThat(application.weight()).isEqualTo(7);
         assertThat(read(RULE, "traefik.enable=false").applications()).isEmpty();
     }
 
@@ -310,7 +295,7 @@ final class ContainerLabelsTest {
 
     @Test
     void theVariablesOfNginxProxyAreTranslated() {
-        ApplicationDefinition application = only(readVariables(
+        Application application = only(readVariables(
                 "VIRTUAL_HOST=a.test,b.test",
                 "VIRTUAL_PORT=8080",
                 "VIRTUAL_PATH=/app/",
@@ -318,7 +303,7 @@ final class ContainerLabelsTest {
                 "VIRTUAL_ENV=/venv"));
 
         assertThat(routes(application)).startsWith("web [a.test, b.test] [/app").endsWith(" 8080");
-        assertThat(application.application().options().settings()).contains("{\"rewrite\":{\"path\":\"/\"}}");
+        assertThat(TestSettings.text(application.options().settings())).contains("{\"rewrite\":{\"path\":\"/\"}}");
     }
 
     @ParameterizedTest

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Origin;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +42,7 @@ final class ContainerTableTest {
         after(Duration.ofSeconds(1));
     }
 
-    private List<ApplicationDefinition> applications() {
+    private List<Application> applications() {
         return table.result(now, connected).applications();
     }
 
@@ -56,7 +57,6 @@ final class ContainerTableTest {
                     .isEqualTo(before);
         }
         return applications().stream()
-                .map(ApplicationDefinition::application)
                 .map(one -> one.hasPort() ? one.identity() : one.name() + (one.isClosed() ? " closed" : "?"))
                 .toList();
     }
@@ -68,8 +68,8 @@ final class ContainerTableTest {
         table.remove("admin", now);
 
         assertThat(after(ContainerTable.REPLACEMENT.minusSeconds(1))).containsExactly("admin?");
-        assertThat(applications().get(0).application().paths()).containsExactly("/admin");
-        assertThat(applications().get(0).application().options().settings())
+        assertThat(applications().get(0).paths()).containsExactly("/admin");
+        assertThat(TestSettings.text(applications().get(0).options().settings()))
                 .contains("10.0.0.0/8", "\"queue-timeout\":\"30s\"");
         assertThat(after(Duration.ofSeconds(1))).isEmpty();
     }
@@ -125,7 +125,7 @@ final class ContainerTableTest {
         table.interrupted("admin");
 
         assertThat(after(Duration.ofDays(9))).containsExactly("admin?");
-        assertThat(applications().get(0).application().options().settings())
+        assertThat(TestSettings.text(applications().get(0).options().settings()))
                 .contains("10.0.0.0/8")
                 .doesNotContain("queue");
     }
@@ -239,7 +239,7 @@ final class ContainerTableTest {
 
         assertThat(after(Duration.ZERO)).containsExactly("typo closed", "blog-web/rival", "blog-web?");
         assertThat(applications())
-                .extracting(definition -> definition.application().origin())
+                .extracting(definition -> definition.origin())
                 .containsExactly(
                         new Origin(Origin.Kind.CONTAINER, "typo", start + 2_000),
                         new Origin(Origin.Kind.CONTAINER, "rival", start + 1_000),

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -47,7 +47,7 @@ final class ContainerWatcherTest {
     /** Each announcement, as the identities of its endpoints. One without an address has a question mark. */
     private final List<List<String>> announced = new CopyOnWriteArrayList<>();
 
-    private volatile List<ApplicationDefinition> applications = List.of();
+    private volatile List<Application> applications = List.of();
     private volatile List<String> problems = List.of();
 
     @BeforeEach
@@ -88,7 +88,6 @@ final class ContainerWatcherTest {
             applications = all;
             problems = found.stream().map(Problem::details).toList();
             announced.add(all.stream()
-                    .map(ApplicationDefinition::application)
                     .map(one -> one.hasPort() ? one.identity() : one.name() + "?")
                     .sorted()
                     .toList());
@@ -112,8 +111,8 @@ final class ContainerWatcherTest {
     /** Returns when all earlier events have had their effect. */
     private void settle(String name) {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
-        await().until(() -> applications.stream()
-                .anyMatch(one -> one.name().equals(name) && one.application().applicationPort() != 0));
+        await().until(() ->
+                applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
     }
 
     /** The engine describes the containers in any order. */
@@ -238,7 +237,7 @@ final class ContainerWatcherTest {
         watch(published, container("hidden", "127.0.0.2", port, "scrimp.domains=hidden.test"));
 
         awaitAnnounced("hidden?", "web/web");
-        assertThat(applications.get(1).application().host()).isEqualTo("127.0.0.1");
+        assertThat(applications.get(1).host()).isEqualTo("127.0.0.1");
         awaitProblem("Scrimp LB has no network route to the container hidden of hidden. Hint: Publish its port");
 
         engine.state("web", "stopping", "");

@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -46,12 +46,12 @@ final class InheritedLabelsTest {
     private static String served(ContainerLabels read) {
         assertThat(read.problems()).isEmpty();
         assertThat(read.applications()).hasSize(1);
-        ApplicationDefinition only = read.applications().get(0).config();
+        Application only = read.applications().get(0).config();
         assertThat(read.applications().get(0).settings().filters()).isEmpty();
-        return only.name() + " " + only.application().domains() + " "
-                + only.application().paths() + " "
-                + only.application().protocol().label() + " "
-                + only.application().applicationPort();
+        return only.name() + " " + only.domains() + " "
+                + only.paths() + " "
+                + only.protocol().label() + " "
+                + only.applicationPort();
     }
 
     @ParameterizedTest
@@ -126,10 +126,7 @@ final class InheritedLabelsTest {
                 .singleElement()
                 .asString()
                 .contains("look like access restrictions", "trust-images");
-        assertThat(read.closed())
-                .extracting(ApplicationDefinition::application)
-                .flatMap(Application::domains)
-                .containsExactly("own.test");
+        assertThat(read.closed()).flatMap(Application::domains).containsExactly("own.test");
     }
 
     @ParameterizedTest
@@ -147,7 +144,8 @@ final class InheritedLabelsTest {
     void aContainerMayOverrideAProtectionOfItsImage() {
         ContainerLabels read = read("scrimp.filters.0.allow=10.0.0.0/8", DOMAIN + " scrimp.filters.0.allow=192.0.2.1");
 
-        assertThat(read.applications().get(0).config().application().options().settings())
+        assertThat(TestSettings.text(
+                        read.applications().get(0).config().options().settings()))
                 .contains("192.0.2.1");
     }
 }

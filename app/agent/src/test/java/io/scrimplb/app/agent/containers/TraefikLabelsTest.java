@@ -68,9 +68,7 @@ final class TraefikLabelsTest {
     private void assertRefused(String words) {
         ContainerTable.Result result = table.result(now, true);
         assertThat(routes()).isEmpty();
-        assertThat(result.applications())
-                .isNotEmpty()
-                .allMatch(definition -> definition.application().isClosed());
+        assertThat(result.applications()).isNotEmpty().allMatch(definition -> definition.isClosed());
         assertThat(result.problems()).singleElement().asString().contains(words).doesNotContain("SECRET");
     }
 
@@ -171,8 +169,8 @@ final class TraefikLabelsTest {
         run("router", "R.a.tls=true");
         assertThat(routes()).containsExactly("wiki: wiki.test/ (open to everybody)");
         assertThat(table.result(now, true).applications())
-                .filteredOn(definition -> !definition.application().isClosed())
-                .flatExtracting(definition -> definition.application().domains())
+                .filteredOn(definition -> !definition.isClosed())
+                .flatExtracting(definition -> definition.domains())
                 .containsExactly("my-blog.test");
     }
 

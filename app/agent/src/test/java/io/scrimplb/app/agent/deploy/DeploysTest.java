@@ -6,13 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.agent.deploy.Deploys.Signal;
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.ApplicationTarget;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.RolloutSettings;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage.VersionState;
 import io.scrimplb.membership.HoldMode;
 import java.io.IOException;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -33,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Both kinds of deploy, in simulated time. */
 class DeploysTest {
-    private static final ApplicationDefinition BLOG = SimulatedHost.application("blog", 3000, Optional.empty());
+    private static final Application BLOG = SimulatedHost.application("blog", 3000, Optional.empty());
     private static final Duration MOMENT = Duration.ofSeconds(2);
     private static final Duration STEP = Duration.ofMillis(50);
 
@@ -70,7 +68,7 @@ class DeploysTest {
 
     @Test
     void aRestartAlsoHoldsTheOtherApplicationsOnThePort() {
-        ApplicationDefinition admin = SimulatedHost.application("admin", 3000, Optional.empty());
+        Application admin = SimulatedHost.application("admin", 3000, Optional.empty());
         host.define(
                 BLOG,
                 ApplicationTarget.move(admin, "localhost:3000"),
@@ -88,7 +86,7 @@ class DeploysTest {
 
     @Test
     void aRestartKeepsTheRoutesOfAllApplicationsOnTheSocket() {
-        ApplicationDefinition admin = SimulatedHost.application("admin", 4000, Optional.empty());
+        Application admin = SimulatedHost.application("admin", 4000, Optional.empty());
         host.define(ApplicationTarget.move(BLOG, "unix:/run/blog"), ApplicationTarget.move(admin, "unix:/run/blog"));
         begin(restart());
 
@@ -250,7 +248,7 @@ class DeploysTest {
         assertFailed(
                 follow(DeployRequest.TIMEOUT.plus(MOMENT)),
                 "port 3001 is not healthy after 60 s (GET / answered 503); blog stays at port 3000");
-        assertThat(host.announced()).containsExactly(BLOG.application());
+        assertThat(host.announced()).containsExactly(BLOG);
     }
 
     @Test
@@ -262,7 +260,7 @@ class DeploysTest {
         assertThat(host.serving()).containsExactly("3000");
 
         assertFailed(follow(Deploy.ANSWER), "healthy locally, but fails when checked from lb2");
-        assertThat(host.announced()).containsExactly(BLOG.application());
+        assertThat(host.announced()).containsExactly(BLOG);
     }
 
     @Test
@@ -299,7 +297,7 @@ class DeploysTest {
         restartWith(BLOG);
         assertThat(host.serving()).containsExactly("3001 2.0.0");
 
-        host.define(BLOG.withApplication(BLOG.application().withVersion("2.0.1").withWeight(50)));
+        host.define(BLOG.withVersion("2.0.1").withWeight(50));
         assertThat(host.serving()).as("other edits keep the target").containsExactly("3001 2.0.1");
 
         host.define(SimulatedHost.application("blog", 3005, Optional.empty()));
@@ -409,15 +407,13 @@ class DeploysTest {
     }
 
     private RolloutSettings rollout(int endpoint) {
-        String settings = Objects.requireNonNullElse(
-                host.announced().get(endpoint).options().settings(), "{}");
         return ApplicationDefaults.BUILT_IN
-                .with(settings, fault -> assertThat(fault).isNull())
+                .of(host.announced().get(endpoint))
                 .orElseThrow()
                 .rollout();
     }
 
-    private void restartWith(ApplicationDefinition... applications) {
+    private void restartWith(Application... applications) {
         disk.runDue();
         files.ifPresent(SavedStates::close);
         disk = new ManualWorker();

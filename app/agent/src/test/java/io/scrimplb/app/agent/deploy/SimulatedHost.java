@@ -2,13 +2,12 @@ package io.scrimplb.app.agent.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
 import io.scrimplb.membership.ApplicationUsage.OfEndpoint;
@@ -71,11 +70,11 @@ final class SimulatedHost implements ApplicationHost, Service {
     Map<String, HoldMode> modes = Map.of();
     Set<String> failedToStart = Set.of();
 
-    private Map<String, List<ApplicationDefinition>> defined = Map.of();
+    private Map<String, List<Application>> defined = Map.of();
     private Overlay overlay = Overlay.NONE;
     private final Map<String, Map<String, ApplicationUsage>> answers = new HashMap<>();
 
-    SimulatedHost(Optional<SavedState> file, ApplicationDefinition... applications) {
+    SimulatedHost(Optional<SavedState> file, Application... applications) {
         deploys = new Deploys(this, (name, sleep) -> Optional.of(this), file, worker, worker::nanoTime);
         deploys.open(context);
         deploys.start();
@@ -83,12 +82,12 @@ final class SimulatedHost implements ApplicationHost, Service {
         define(applications);
     }
 
-    static ApplicationDefinition application(String name, int port, Optional<SleepConfig> sleep) {
-        return new ApplicationDefinition(Application.named(name).withPort(port), Optional.empty(), sleep, List.of());
+    static Application application(String name, int port, Optional<SleepConfig> sleep) {
+        return Application.named(name).withPort(port).withSleep(sleep);
     }
 
-    void define(ApplicationDefinition... applications) {
-        defined = Stream.of(applications).collect(Collectors.groupingBy(ApplicationDefinition::name));
+    void define(Application... applications) {
+        defined = Stream.of(applications).collect(Collectors.groupingBy(Application::name));
         deploys.definitionsChanged();
         worker.runDue();
     }
@@ -104,9 +103,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     List<Application> announced() {
-        return overlay.apply(defined).announced().stream()
-                .map(ApplicationDefinition::application)
-                .toList();
+        return overlay.apply(defined).announced().stream().toList();
     }
 
     /** The announced endpoints with a weight, such as {@code 3001 1.5.0}. */
@@ -169,7 +166,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
-    public Map<String, List<ApplicationDefinition>> defined() {
+    public Map<String, List<Application>> defined() {
         return defined;
     }
 
@@ -189,11 +186,10 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
-    public Optional<Application> resolved(ApplicationDefinition endpoint) {
+    public Optional<Application> resolved(Application endpoint) {
         Overlay.Result result = overlay.apply(defined);
         return Stream.concat(result.announced().stream(), result.hidden().stream())
-                .map(ApplicationDefinition::application)
-                .filter(one -> one.identity().equals(endpoint.application().identity()))
+                .filter(one -> one.identity().equals(endpoint.identity()))
                 .findFirst();
     }
 

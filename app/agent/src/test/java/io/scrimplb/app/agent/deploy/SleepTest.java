@@ -2,12 +2,11 @@ package io.scrimplb.app.agent.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.ApplicationDefinition;
-import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,7 +21,7 @@ class SleepTest {
     private static final Duration IDLE = Duration.ofMinutes(5);
     private static final Duration MOMENT = Duration.ofSeconds(3);
     private static final Optional<SleepConfig> SLEEP = Optional.of(new SleepConfig(IDLE, Optional.of("blog.service")));
-    private static final ApplicationDefinition BLOG = SimulatedHost.application("blog", 3000, SLEEP);
+    private static final Application BLOG = SimulatedHost.application("blog", 3000, SLEEP);
 
     private SimulatedHost host = new SimulatedHost(Optional.empty(), BLOG);
 
@@ -54,7 +53,7 @@ class SleepTest {
                 AllowedDirs.ANY);
         host = new SimulatedHost(Optional.empty());
         host.running = false;
-        host.define(BLOG.at(files));
+        host.define(BLOG.withTarget(files));
 
         host.pass(IDLE);
 

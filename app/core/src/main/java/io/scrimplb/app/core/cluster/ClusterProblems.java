@@ -20,7 +20,7 @@ public final class ClusterProblems {
             case JOIN_PENDING -> CoreProblem.JOIN_PENDING;
             case ADDRESS_LOST -> CoreProblem.CLUSTER_ADDRESS_LOST;
             case TOO_MANY_BACKENDS -> CoreProblem.TOO_MANY_BACKENDS;
-            case ANNOUNCEMENT_INCOMPLETE -> CoreProblem.ANNOUNCEMENT_INCOMPLETE;
+
             case MESSAGE_INVALID -> CoreProblem.CLUSTER_MESSAGE_INVALID;
         };
         return code.of(toSentence(problem.message()), toSentence(problem.hint()));

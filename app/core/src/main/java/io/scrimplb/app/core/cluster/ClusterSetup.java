@@ -4,7 +4,6 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.app.core.process.state.ClusterMark;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
@@ -65,8 +64,7 @@ public final class ClusterSetup {
                 placement.port(),
                 role == Role.BACKEND && placement.port() != 0 ? BACKEND_PORT_RANGE : 0,
                 placement.advertise(),
-                placement.advertisePort(),
-                MemoryPlan.applicationHeapBytes());
+                placement.advertisePort());
         try {
             return JGroupsMembership.start(spec, identity.credentials().orElse(null), seeds, events);
         } catch (MembershipException e) {

@@ -2,12 +2,12 @@ package io.scrimplb.app.core.cluster;
 
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -230,7 +230,7 @@ public final class MovingMembership implements Membership {
     }
 
     @Override
-    public void announce(Announcement announcement) {
+    public void announce(MemberDocument announcement) {
         current.announce(announcement);
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.PathText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

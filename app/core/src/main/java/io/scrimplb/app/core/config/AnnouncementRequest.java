@@ -1,11 +1,9 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.core.certificates.CertificateChains;
-import io.scrimplb.app.core.certificates.Pem;
-import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
@@ -14,14 +12,9 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.wire.WireLimits;
 import java.net.InetAddress;
-import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,19 +36,6 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
     private static final ObjectType TYPE =
             ApplicationSchema.withCommon(ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, ADDRESS);
 
-    private static final ScalarType<PemTypes.Authorities> CERTIFICATES =
-            new ScalarType<>("certificates in PEM format", text -> {
-                try {
-                    String pem = Pem.of(CertificateChains.authorities(text));
-                    if (pem.length() <= WireLimits.CA_CHARS) {
-                        return new PemTypes.Authorities(Path.of(""), pem);
-                    }
-                } catch (PemException bad) {
-                    throw new BadValueException("must be the certificates themselves in PEM format, not a file name");
-                }
-                throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
-            });
-
     /**
      * Parses and validates a request body.
      *
@@ -75,13 +55,13 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
                 .parse(json, false)
                 .map(node -> Substitution.withoutEnvironment(problems).apply(node))
                 .map(node -> named(name, node, problems))
-                .flatMap(node -> new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, node, ""));
+                .flatMap(node -> new SchemaReader(problems, DocumentSchema::typeOf).read(TYPE, node, ""));
         read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));
         if (!problems.isEmpty() || read.isEmpty()) {
             throw new ConfigException(problems.list());
         }
         return new AnnouncementRequest(
-                ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY).application(),
+                ApplicationSchema.toConfig(read.get(), AllowedDirs.ANY),
                 read.get().find(ADDRESS));
     }
 
@@ -103,13 +83,5 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
         Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(mapping.entries());
         entries.put(key, new ConfigNode.Entry(own.origin(), own));
         return new Mapping(mapping.origin(), entries);
-    }
-
-    /**
-     * Returns a key's value type in API requests. The {@code ca} key takes certificate text instead of a path, so that
-     * API clients cannot access local files.
-     */
-    static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        return key.name().equals(ApplicationSchema.CA.name()) ? CERTIFICATES : FilterSchema.typeWithoutFiles(key);
     }
 }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
@@ -12,7 +15,6 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
@@ -95,15 +97,15 @@ public final class ApplicationDirectory {
      * @param warnings one-line warnings
      * @param outdated the applications that are still served despite a problem in their file, grouped by file
      * @param closed placeholders that occupy the routes of unusable applications, so that their requests cannot reach
-     *     another application; see {@link ApplicationDefinition#closed}
+     *     another application; see {@link Application#closed}
      * @param files maps each application name to its file
      */
     public record Reading(
-            List<ApplicationDefinition> applications,
+            List<Application> applications,
             List<Problem> problems,
             List<String> warnings,
             Map<String, List<String>> outdated,
-            List<ApplicationDefinition> closed,
+            List<Application> closed,
             Map<String, Path> files) {
         public Reading {
             files = Map.copyOf(files);
@@ -114,7 +116,7 @@ public final class ApplicationDirectory {
             outdated = Map.copyOf(outdated);
         }
 
-        public Reading(List<ApplicationDefinition> applications, List<Problem> problems, List<String> warnings) {
+        public Reading(List<Application> applications, List<Problem> problems, List<String> warnings) {
             this(applications, problems, warnings, Map.of(), List.of(), Map.of());
         }
 
@@ -141,7 +143,7 @@ public final class ApplicationDirectory {
             List<Located> applications,
             List<Problem> problems,
             List<String> warnings,
-            List<ApplicationDefinition> closed) {
+            List<Application> closed) {
         static FileReading empty(Path file) {
             return new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of());
         }
@@ -152,7 +154,7 @@ public final class ApplicationDirectory {
     }
 
     /** An application definition with the source location of its name. */
-    record Located(ApplicationDefinition application, ValueOrigin origin, String path) {
+    record Located(Application application, ValueOrigin origin, String path) {
         /** Returns one entry for each endpoint of the application. */
         static List<Located> of(Values values, AllowedDirs allowed, Origin source) {
             return ApplicationSchema.toConfigs(values, allowed).stream()
@@ -373,7 +375,7 @@ public final class ApplicationDirectory {
         decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
-            List<ApplicationDefinition> closed = decoded.stream()
+            List<Application> closed = decoded.stream()
                     .flatMap(values -> ApplicationSchema.placeholder(values).stream())
                     .map(placeholder -> placeholder.withOrigin(origin))
                     .toList();
@@ -400,10 +402,10 @@ public final class ApplicationDirectory {
     static Reading combine(Collection<FileReading> readings, List<Problem> listingProblems) {
         List<Problem> problems = new ArrayList<>(listingProblems);
         List<String> warnings = new ArrayList<>();
-        List<ApplicationDefinition> applications = new ArrayList<>();
+        List<Application> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
         Map<String, List<String>> outdated = new HashMap<>();
-        List<ApplicationDefinition> closed = new ArrayList<>();
+        List<Application> closed = new ArrayList<>();
         Map<String, Path> files = new HashMap<>();
         for (FileReading reading : readings) {
             closed.addAll(reading.closed());
@@ -424,7 +426,7 @@ public final class ApplicationDirectory {
                                 why -> {
                                     problems.add(SettingProblem.VALUE_INVALID.at(
                                             located.origin(), located.path(), why + "; this entry is skipped"));
-                                    closed.add(located.application().closed());
+                                    closed.add(located.application().closed(0));
                                 },
                                 () -> applications.add(located.application()));
             }

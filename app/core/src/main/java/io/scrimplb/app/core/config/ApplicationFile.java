@@ -7,7 +7,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ApplicationDirectory.FileReading;
 import io.scrimplb.app.core.config.ApplicationDirectory.Located;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -62,12 +65,12 @@ public final class ApplicationFile {
     }
 
     /** Returns one definition per endpoint, or an empty list if the file is invalid. */
-    public List<ApplicationDefinition> applications() {
+    public List<Application> applications() {
         return reading.applications().stream().map(Located::application).toList();
     }
 
     /** Returns the endpoints of the named application. */
-    public List<ApplicationDefinition> endpoints(String name) {
+    public List<Application> endpoints(String name) {
         return applications().stream().filter(one -> one.name().equals(name)).toList();
     }
 

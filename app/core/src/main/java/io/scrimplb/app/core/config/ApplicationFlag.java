@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -14,8 +17,6 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -61,8 +62,8 @@ public record ApplicationFlag(
     }
 
     /** Converts a definition to the equivalent command-line flag. Keeps only the name, target, protocol and routes. */
-    public static ApplicationFlag of(ApplicationDefinition endpoint) {
-        Application application = endpoint.application();
+    public static ApplicationFlag of(Application endpoint) {
+        Application application = endpoint;
         boolean hasTarget = endpoint.local().isPresent() || application.hasPort();
         return new ApplicationFlag(
                 endpoint.name(),
@@ -103,7 +104,7 @@ public record ApplicationFlag(
      *
      * @throws IllegalArgumentException with a one-line message if the flag is invalid
      */
-    public ApplicationDefinition toConfig() {
+    public Application toConfig() {
         ProblemList problems = new ProblemList();
         Optional<Values> values = new SchemaReader(problems, (key, siblings) -> key.type())
                 .read(ApplicationSchema.APPLICATION, toNode(new ValueOrigin.Flag(name)), "");

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -57,7 +59,7 @@ public final class ApplicationLabels {
      *
      * @param labels the labels with the {@code scrimp.} prefix removed
      */
-    public static ApplicationDefinition read(String container, Map<String, String> labels) throws ConfigException {
+    public static Application read(String container, Map<String, String> labels) throws ConfigException {
         return new ApplicationLabels(container).read(labels);
     }
 
@@ -65,7 +67,7 @@ public final class ApplicationLabels {
      * Returns a placeholder that blocks the routes in a container's labels, whether or not the other labels are valid.
      * Returns empty if the labels name no valid routes.
      */
-    public static Optional<ApplicationDefinition> placeholder(String container, Map<String, String> labels) {
+    public static Optional<Application> placeholder(String container, Map<String, String> labels) {
         ApplicationLabels reader = new ApplicationLabels(container);
         return reader.values(reader.tree(labels)).flatMap(ApplicationSchema::placeholder);
     }
@@ -96,10 +98,10 @@ public final class ApplicationLabels {
     }
 
     private Optional<Values> values(ConfigNode root) {
-        return new SchemaReader(problems, AnnouncementRequest::typeOf).read(TYPE, root, ROOT);
+        return new SchemaReader(problems, DocumentSchema::typeOf).read(TYPE, root, ROOT);
     }
 
-    private ApplicationDefinition read(Map<String, String> labels) throws ConfigException {
+    private Application read(Map<String, String> labels) throws ConfigException {
         ConfigNode root = tree(labels);
         Optional<Values> read = problems.isEmpty() ? values(root) : Optional.empty();
         read.ifPresent(values -> new ConfigChecks(problems).checkApplications(List.of(values)));

@@ -1,27 +1,27 @@
 package io.scrimplb.app.core.config;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationOptions.ProxyProtocol;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.model.schema.ConfigNode;
-import io.scrimplb.app.model.schema.ConfigNode.Mapping;
-import io.scrimplb.app.model.schema.JsonText;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
-import io.scrimplb.membership.ApplicationProtocol;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The keys of an application, in the configuration of a backend or in an application file. */
 final class ApplicationSchema {
@@ -164,6 +164,9 @@ final class ApplicationSchema {
     /** The name of a placeholder whose definition has no valid name. */
     private static final String UNNAMED = "unnamed";
 
+    /** The keys that another member may set. None of them names a directory, a socket or a unit. */
+    static final ObjectType REMOTE = withCommon(NAME, APPLICATION_PORT);
+
     static final ObjectType APPLICATION = withCommon(
             NAME,
             APPLICATION_PORT,
@@ -192,7 +195,7 @@ final class ApplicationSchema {
     private ApplicationSchema() {}
 
     /** Returns one definition for each endpoint of the application. */
-    static List<ApplicationDefinition> toConfigs(Values values, AllowedDirs allowed) {
+    static List<Application> toConfigs(Values values, AllowedDirs allowed) {
         return LocalTargetSchema.atEachAddress(toConfig(values, allowed), values, allowed);
     }
 
@@ -200,14 +203,12 @@ final class ApplicationSchema {
      * Converts a backend's application settings to a definition. A version suffix in the name is removed, and is used
      * as the version unless the {@code version} key is set. The caller must apply the {@code address} key.
      */
-    static ApplicationDefinition toConfig(Values values, AllowedDirs allowed) {
-        ApplicationDefinition written = toDefinition(values, allowed);
+    static Application toConfig(Values values, AllowedDirs allowed) {
+        Application written = toDefinition(values, allowed);
         String version = values.find(VERSION)
                 .or(() -> ApplicationVersion.versionIn(written.name()))
                 .orElse(null);
-        return written.withApplication(written.application()
-                .withName(ApplicationVersion.nameIn(written.name()))
-                .withVersion(version));
+        return written.withName(ApplicationVersion.nameIn(written.name())).withVersion(version);
     }
 
     /**
@@ -215,21 +216,23 @@ final class ApplicationSchema {
      * this does not split a version off the name. The result has no addresses, so the caller must add those of a static
      * backend.
      */
-    static ApplicationDefinition toDefinition(Values values, AllowedDirs allowed) {
+    static Application toDefinition(Values values, AllowedDirs allowed) {
         Application application = routed(values.need(NAME), values)
                 .withPort(values.find(APPLICATION_PORT).orElse(Application.NO_PORT))
                 .withVersion(values.find(VERSION).orElse(null))
                 .withWeight(values.need(WEIGHT))
-                .withOptions(options(values));
-        return new ApplicationDefinition(
-                application, LocalTargetSchema.toTarget(values, allowed), SleepSchema.toConfig(values), List.of());
+                .withOptions(options(values))
+                .withSleep(SleepSchema.toConfig(values));
+        return LocalTargetSchema.toTarget(values, allowed)
+                .map(application::withTarget)
+                .orElse(application);
     }
 
     /**
      * Returns a {@linkplain Application#closed placeholder} for an invalid definition. Returns empty if the definition
      * names no route, or if one of the {@link #ROUTES} is itself invalid.
      */
-    static Optional<ApplicationDefinition> placeholder(Values values) {
+    static Optional<Application> placeholder(Values values) {
         boolean namesRoute = Stream.of(DOMAINS, PATHS, LISTEN_PORT).anyMatch(values::has);
         if (!namesRoute
                 || ROUTES.keys().stream()
@@ -237,13 +240,15 @@ final class ApplicationSchema {
             return Optional.empty();
         }
         String name = values.find(NAME).map(ApplicationVersion::nameIn).orElse(UNNAMED);
-        return Optional.of(ApplicationDefinition.of(routed(name, values).closed(0)));
+        ProblemList problems = new ProblemList();
+        new ConfigChecks(problems).checkRoutes(values);
+        return problems.isEmpty() ? Optional.of(routed(name, values).closed(0)) : Optional.empty();
     }
 
     private static Application routed(String name, Values values) {
         return Application.named(name)
                 .withProtocol(values.need(PROTOCOL))
-                .withDomains(values.need(DOMAINS))
+                .withDomains(values.need(DOMAINS).stream().distinct().toList())
                 .withPaths(paths(values))
                 .withListenPort(values.find(LISTEN_PORT).orElse(null));
     }
@@ -252,6 +257,41 @@ final class ApplicationSchema {
     static List<String> paths(Values values) {
         List<String> paths = values.need(PATHS);
         return paths.isEmpty() ? List.of("/") : paths;
+    }
+
+    /**
+     * Writes an application with the keys of {@link #REMOTE}, as the inverse of {@link #toDefinition}. Its CA is given as
+     * certificates, not as a file name.
+     */
+    static ObjectNode toJson(Application application) {
+        ApplicationOptions options = application.options();
+        ObjectNode json = (ObjectNode) ConfigJson.toJson(options.settings().written());
+        json.put(NAME.name(), application.name());
+        json.put(PROTOCOL.name(), application.protocol().label());
+        json.put(LISTEN_PORT.name(), application.listenPort());
+        json.put(APPLICATION_PORT.name(), application.hasPort() ? application.applicationPort() : null);
+        json.put(VERSION.name(), application.version());
+        json.put(WEIGHT.name(), application.weight());
+        application.domains().forEach(json.putArray(DOMAINS.name())::add);
+        application.paths().forEach(json.putArray(PATHS.name())::add);
+        options.compatibleWith().forEach(json.putArray(RolloutSchema.COMPATIBLE_WITH.name())::add);
+        ApplicationOptions.BackendTls tls = options.backendTls();
+        if (tls != null) {
+            json.putObject(BACKEND_TLS.name())
+                    .put(CA.name(), tls.ca())
+                    .put(SERVER_NAME.name(), tls.serverName())
+                    .put(INSECURE.name(), tls.insecure());
+        }
+        if (options.proxyProtocol() != null) {
+            json.put(PROXY_PROTOCOL.name(), options.proxyProtocol().label());
+        }
+        ApplicationOptions.Hsts hsts = options.hsts();
+        if (hsts != null) {
+            json.putObject(HSTS.name())
+                    .put(HSTS_MAX_AGE.name(), hsts.maxAgeSeconds() + "s")
+                    .put(HSTS_SUBDOMAINS.name(), hsts.includeSubdomains());
+        }
+        return json.removeIf(value -> value.isNull() || (value.isArray() && value.isEmpty()));
     }
 
     static ApplicationOptions options(Values values) {
@@ -277,17 +317,10 @@ final class ApplicationSchema {
      * Returns the settings written in an application's definition, which are announced to the load balancers. If the
      * application serves files and does not configure compression, the result also turns compression on.
      */
-    static Mapping ownSettings(Values values) {
-        Mapping written = values.written(SettingsSchema.OWN);
-        if (!values.has(LocalTargetSchema.FILES)) {
-            return written;
-        }
-        ConfigNode on = new ConfigNode.Scalar(values.origin(), ConfigNode.Kind.BOOLEAN, "true");
-        return SettingsLayers.merge(written, Mapping.of(values.origin(), Map.of(SettingsSchema.COMPRESS.name(), on)));
-    }
-
-    private static @Nullable String settings(Values values) {
-        Mapping written = ownSettings(values);
-        return written.entries().isEmpty() ? null : JsonText.of(written);
+    private static SettingsLayer settings(Values values) {
+        SettingsLayer written = SettingsSchema.toLayer(values);
+        return values.has(LocalTargetSchema.FILES)
+                ? written.over(SettingsSchema.compression(true, values.origin()))
+                : written;
     }
 }

@@ -1,9 +1,13 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.membership.NamedEndpoint;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -54,10 +58,8 @@ public final class ApplicationTarget {
      * Returns the text that says where an endpoint's requests go, such as a directory, a Unix socket or a container's
      * name.
      */
-    public static String of(ApplicationDefinition endpoint) {
-        return endpoint.local()
-                .map(LocalTarget::label)
-                .orElseGet(() -> endpoint.application().endpointName());
+    public static String of(Application endpoint) {
+        return endpoint.local().map(LocalTarget::label).orElseGet(() -> endpoint.endpointName());
     }
 
     /**
@@ -66,12 +68,12 @@ public final class ApplicationTarget {
      *
      * @throws IllegalArgumentException if the target is invalid or unsuitable for the application
      */
-    public static ApplicationDefinition move(ApplicationDefinition application, String text) {
+    public static Application move(Application application, String text) {
         String target = parse(text);
         if (target.startsWith(LocalTargetSchema.UNIX)) {
             Path socket = Path.of(target.substring(LocalTargetSchema.UNIX.length()));
             AllowedDirs allowed = application.local().map(LocalTarget::allowed).orElse(AllowedDirs.ANY);
-            return application.at(new LocalTarget.UnixSocket(socket, allowed.with(List.of(socket))));
+            return application.withTarget(new LocalTarget.UnixSocket(socket, allowed.with(List.of(socket))));
         }
         if (target.startsWith("/")) {
             if (!(application.local().orElse(null) instanceof LocalTarget.Directory before)) {
@@ -82,7 +84,7 @@ public final class ApplicationTarget {
             // The operator may deploy to any directory, so add this one to allowed-dirs. The application's other paths,
             // such as its php-fpm socket, must stay restricted.
             AllowedDirs allowed = before.allowed().with(List.of(PathText.parse(target)));
-            return application.at(new LocalTarget.Directory(
+            return application.withTarget(new LocalTarget.Directory(
                     PathText.parse(target),
                     before.index(),
                     before.fallback(),
@@ -96,6 +98,6 @@ public final class ApplicationTarget {
         NamedEndpoint host = colon < 0
                 ? null
                 : NamedEndpoint.of(target, target.substring(0, colon).replaceAll("[\\[\\]]", ""));
-        return application.at(port, host);
+        return application.withTarget(port, host);
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.TunnelMode;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +25,7 @@ public record BackendConfig(
         List<Path> allowedDirs,
         List<String> allowedUnits,
         Duration drain,
-        List<ApplicationDefinition> applications,
+        List<Application> applications,
         Optional<TunnelMode> configuredTunnel,
         List<Record> sections) {
     public BackendConfig {

@@ -84,23 +84,7 @@ final class BalanceSchema {
         return byName;
     }
 
-    /**
-     * Returns the configured balancing policy.
-     *
-     * @param values settings parsed with the keys {@code balance} and {@code sticky}; missing keys use the built-in
-     *     defaults
-     */
-    static BalancePolicy policy(Values values) {
-        BalancePolicy chosen = values.find(BALANCE).map(BalanceSchema::chosen).orElse(BalancePolicy.P2C);
-        if (chosen instanceof BalancePolicy.Sticky sticky) {
-            return new BalancePolicy.Sticky(sticky.first(), CookieSchema.cookie(values));
-        }
-        return values.is(STICKY, sticky -> sticky)
-                ? new BalancePolicy.Sticky(chosen, CookieSchema.cookie(values))
-                : chosen;
-    }
-
-    private static BalancePolicy chosen(Values balance) {
+    static BalancePolicy policy(Values balance) {
         BalancePolicy policy = balance.need(POLICY);
         if (policy instanceof BalancePolicy.Hash) {
             return new BalancePolicy.Hash(balance.find(HASH).orElse(HashKey.CLIENT));

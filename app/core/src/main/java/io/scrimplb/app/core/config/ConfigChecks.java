@@ -1,20 +1,17 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.app.model.schema.JsonText;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.membership.wire.SettingsSize;
-import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.seed.address.PrivateAddresses;
@@ -32,6 +29,11 @@ import java.util.Optional;
 public final class ConfigChecks {
     /** Maximum number of entries in a filter list. */
     private static final int MAX_FILTERS = 32;
+
+    private static final int MAX_COMPATIBLE_WITH = 8;
+
+    /** Maximum number of combinations of a domain and a path in one application. */
+    private static final int MAX_ROUTES = 10_000;
 
     private static final String NOT_FOR_UDP = "does not work with protocol udp; remove it";
 
@@ -71,6 +73,15 @@ public final class ConfigChecks {
      */
     void checkApplications(List<Values> applications) {
         checkApplications(applications, ApplicationSchema.APPLICATION_PORT);
+    }
+
+    /** @param usualTarget the key to ask for if an application has no target */
+    void checkApplications(List<Values> applications, Key<?> usualTarget) {
+        for (Values application : applications) {
+            checkTarget(application, usualTarget);
+            checkApplication(application);
+            SleepSchema.check(application, problems);
+        }
         if (applications.size() > 1 && problems.isEmpty()) {
             Map<String, List<ApplicationDirectory.Located>> byName = new HashMap<>();
             applications.stream()
@@ -80,42 +91,38 @@ public final class ConfigChecks {
         }
     }
 
-    /**
-     * Checks each application in a list.
-     *
-     * @param target the key that specifies where these applications listen
-     */
-    private void checkApplications(List<Values> applications, Key<?> target) {
-        boolean announced = target.equals(ApplicationSchema.APPLICATION_PORT);
-        Map<String, ValueOrigin> seen = new HashMap<>();
-        for (Values application : applications) {
-            // An application needs a port, an address or a directory, unless a "respond" filter answers all its
-            // requests. Skip this check if the filters could not be parsed.
-            if (!application.has(target)
-                    && !LocalTargetSchema.isLocal(application)
-                    && application.find(SettingsSchema.OWN_FILTERS).isPresent()
-                    && !FilterSchema.alwaysResponds(application)) {
-                problems.add(application.origin(), application.path(target), "is required");
-            }
-            LocalTargetSchema.check(application, target, problems);
-            checkApplication(application);
-            if (announced) {
-                checkSize(application);
-                SleepSchema.check(application, problems);
-            }
-            application.find(ApplicationSchema.NAME).filter(name -> !announced).ifPresent(name -> {
-                ValueOrigin earlier = seen.putIfAbsent(name, application.origin(ApplicationSchema.NAME));
-                if (earlier != null) {
-                    problems.add(
-                            application,
-                            ApplicationSchema.NAME,
-                            QuotedText.quote(name) + " is already the name of the application at " + earlier);
-                }
-            });
+    private void checkTarget(Values application, Key<?> usualTarget) {
+        // An application needs a port, an address or a directory, unless a "respond" filter answers all its requests.
+        // Skip this check if the filters could not be parsed.
+        if (!application.has(ApplicationSchema.APPLICATION_PORT)
+                && !LocalTargetSchema.isLocal(application)
+                && application.find(SettingsSchema.OWN_FILTERS).isPresent()
+                && !FilterSchema.alwaysResponds(application)) {
+            problems.add(application.origin(), application.path(usualTarget), "is required");
         }
+        LocalTargetSchema.check(application, problems);
     }
 
-    private void checkApplication(Values application) {
+    /** Checks the keys that decide which requests an application gets. */
+    void checkRoutes(Values application) {
+        long routes = (long) Math.max(
+                        1,
+                        application
+                                .find(ApplicationSchema.DOMAINS)
+                                .map(List::size)
+                                .orElse(1))
+                * Math.max(
+                        1,
+                        application
+                                .find(ApplicationSchema.PATHS)
+                                .map(List::size)
+                                .orElse(1));
+        if (routes > MAX_ROUTES) {
+            problems.add(
+                    application,
+                    ApplicationSchema.DOMAINS,
+                    "and the paths make more than " + MAX_ROUTES + " combinations; use a wildcard or fewer paths");
+        }
         ApplicationProtocol protocol =
                 application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
         boolean tls = protocol == ApplicationProtocol.TLS;
@@ -133,6 +140,14 @@ public final class ConfigChecks {
                     "is required with protocol tls, because such applications are distinguished only by"
                             + " the requested host name");
         }
+    }
+
+    /** Checks everything about an application except its target. */
+    void checkApplication(Values application) {
+        checkRoutes(application);
+        ApplicationProtocol protocol =
+                application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
+        boolean tls = protocol == ApplicationProtocol.TLS;
         if (application.has(ApplicationSchema.BACKEND_TLS)
                 && application.is(ApplicationSchema.PROTOCOL, named -> named != ApplicationProtocol.HTTPS)) {
             problems.add(
@@ -158,11 +173,11 @@ public final class ConfigChecks {
                                 entry.origin(), entry.path(), "a condition on " + key.name() + " " + needsHttp));
             }
         }
-        if (application.is(RolloutSchema.COMPATIBLE_WITH, ranges -> ranges.size() > WireLimits.COMPATIBLE_WITH)) {
+        if (application.is(RolloutSchema.COMPATIBLE_WITH, ranges -> ranges.size() > MAX_COMPATIBLE_WITH)) {
             problems.add(
                     application,
                     RolloutSchema.COMPATIBLE_WITH,
-                    "has more than " + WireLimits.COMPATIBLE_WITH + " entries; use ranges such as 2.x");
+                    "has more than " + MAX_COMPATIBLE_WITH + " entries; use ranges such as 2.x");
         }
         checkSettings(application, SettingsSchema.OWN_FILTERS);
         application.find(ApplicationSchema.BACKEND_TLS).ifPresent(options -> {
@@ -186,24 +201,6 @@ public final class ConfigChecks {
                 .find(TimeoutSchema.OWN_TIMEOUTS)
                 .filter(own -> own.has(TimeoutSchema.OWN_FIRST_BYTE))
                 .ifPresent(own -> problems.add(own, TimeoutSchema.OWN_FIRST_BYTE, NOT_FOR_UDP));
-    }
-
-    /**
-     * Checks that the settings fit in an announcement. Load balancers reject oversized settings. Static backends are
-     * not announced, so they do not need this check.
-     */
-    private void checkSize(Values application) {
-        String settings = JsonText.of(ApplicationSchema.ownSettings(application));
-        int length = settings.length() - SettingsSize.pageChars(settings);
-        if (length > WireLimits.SETTINGS_CHARS) {
-            problems.add(
-                    application.origin(),
-                    application.path(),
-                    "its settings (balance, filters and so on) take " + length + " characters, but only "
-                            + WireLimits.SETTINGS_CHARS
-                            + " can be sent to a load balancer; shorten the settings, or define them on the load"
-                            + " balancer");
-        }
     }
 
     /**
@@ -370,16 +367,7 @@ public final class ConfigChecks {
         }
         checkSections(Place.LOGINS, root, schema);
         checkSettings(values, SettingsSchema.FILTERS);
-        values.find(LoadBalancerSchema.STATIC_BACKENDS).ifPresent(this::checkStaticBackends);
-    }
-
-    /** Checks a list of static backends, whose names must be unique. */
-    void checkStaticBackends(List<Values> backends) {
-        checkApplications(backends, LoadBalancerSchema.ADDRESSES);
-        for (Values backend : backends) {
-            if (backend.has(LoadBalancerSchema.ADDRESSES) && backend.is(LoadBalancerSchema.ADDRESSES, List::isEmpty)) {
-                problems.add(backend, LoadBalancerSchema.ADDRESSES, "is empty; add at least one host:port");
-            }
-        }
+        values.find(LoadBalancerSchema.STATIC_BACKENDS)
+                .ifPresent(backends -> checkApplications(backends, LocalTargetSchema.ADDRESS));
     }
 }

@@ -1,9 +1,11 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMisfit;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
@@ -81,18 +83,17 @@ public final class ConfigWarnings {
      * <p>Logins are defined on the load balancers, so a backend cannot check them. On a backend, the warnings only
      * remind the user to define each login.
      */
-    public static List<String> ofLogins(ScrimpConfig config, List<ApplicationDefinition> applications) {
+    public static List<String> ofLogins(ScrimpConfig config, List<Application> applications) {
         List<LoginConfig> logins = config.loadBalancer().logins();
         boolean knowsLogins = config.role().map(Role.LOAD_BALANCER::equals).orElse(!logins.isEmpty());
         Set<String> lines = new LinkedHashSet<>();
-        for (ApplicationDefinition application : applications) {
+        for (Application application : applications) {
             List<FilterSpec> filters = ApplicationDefaults.BUILT_IN
-                    .of(application.name(), application.application().options().settings(), refusal -> {})
+                    .of(application)
                     .map(ApplicationSettings::filters)
                     .orElse(List.of());
-            List<String> found = knowsLogins
-                    ? LoginMisfit.among(filters, application.application().domains(), logins)
-                    : loginsElsewhere(filters);
+            List<String> found =
+                    knowsLogins ? LoginMisfit.among(filters, application.domains(), logins) : loginsElsewhere(filters);
             found.forEach(line -> lines.add("application " + application.name() + ": " + line));
         }
         return List.copyOf(lines);

@@ -85,10 +85,4 @@ final class CookieSchema {
                         + " 'same-site' is 'none' or its name begins with __Host- or __Secure-; remove" + " 'secure'")
                 : Optional.empty();
     }
-
-    static CookieSpec cookie(Values settings) {
-        return settings.find(STICKY_COOKIE)
-                .map(cookie -> cookie.to(CookieSpec.class))
-                .orElse(CookieSpec.DEFAULT);
-    }
 }

@@ -234,7 +234,6 @@ final class DirectoryScan {
                                 reading.applications()
                                         .get(0)
                                         .application()
-                                        .application()
                                         .origin()
                                         .timeMillis())));
         validTexts = texts;

@@ -87,8 +87,8 @@ public final class DocumentSchema {
             "Puts the application into maintenance mode. Clients get 503 with the message.");
 
     private static final ObjectType APPLICATION = application();
-    static final ObjectType STATIC_BACKEND =
-            ApplicationSchema.withCommon(ApplicationSchema.NAME, LoadBalancerSchema.ADDRESSES);
+    static final ObjectType STATIC_BACKEND = ApplicationSchema.withCommon(
+            ApplicationSchema.NAME, ApplicationSchema.APPLICATION_PORT, LocalTargetSchema.ADDRESS);
 
     /** The schema for each kind of document. */
     static final Map<String, ObjectType> KINDS = kinds();
@@ -113,10 +113,15 @@ public final class DocumentSchema {
     }
 
     /**
-     * Returns the type of a key in a shared document, where CA certificates must be given inline. File references are
-     * not allowed: each load balancer has different files, and the document's author may have no right to read them.
+     * Returns the type of a key in a shared document, a label, a lease or an announcement. Its author may have no right
+     * to use our files and sockets, so it cannot name any, and CA certificates must be given inline.
      */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        return key.equals(ApplicationSchema.CA) ? PemTypes.INLINE_AUTHORITIES : FilterSchema.typeWithoutFiles(key);
+        if (key.type() == LocalTargetSchema.ADDRESS.type()) {
+            return LocalTargetSchema.NETWORK_ADDRESSES;
+        }
+        return key.type() == ApplicationSchema.CA.type()
+                ? PemTypes.INLINE_AUTHORITIES
+                : FilterSchema.typeWithoutFiles(key);
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;
@@ -200,7 +202,7 @@ public final class FilterSchema {
             "Compresses text, JSON and similar content with zstd or gzip. If any filter in the list sets"
                     + " this key to false, compression is off.");
 
-    /** The keys of all filter kinds. When adding a kind, update both this list and {@link #filters}. */
+    /** The filter kinds, in the order in which they run. When adding a kind, update both this list and {@link #filters}. */
     private static final List<Key<?>> KINDS = List.of(
             ALLOW,
             DENY,
@@ -268,6 +270,18 @@ public final class FilterSchema {
             filters.replaceAll(filter -> new ConditionalSpec(when, unless, filter));
         }
         return filters;
+    }
+
+    /** Splits a valid entry of {@link #FILTERS} into its filters, each with the conditions of the entry. */
+    static List<SettingsLayer.Filter> byKind(Values entry) {
+        List<SettingsLayer.Filter> filters = new ArrayList<>();
+        for (Key<?> kind : KINDS) {
+            if (entry.has(kind)) {
+                List<Key<?>> keys = List.of(ConditionSchema.WHEN, ConditionSchema.UNLESS, kind);
+                filters.add(SettingsLayer.Filter.of(kind.name(), entry.written(keys), filters(entry.only(keys))));
+            }
+        }
+        return List.copyOf(filters);
     }
 
     private static List<String> clients(Values entry, Key<List<List<String>>> key) {

@@ -190,7 +190,7 @@ final class InlinedFiles {
         Kind kind = named.kind();
         ProblemList faults = new ProblemList();
         SourceFile.Opener opener = directory.isPresent()
-                ? file -> ContainedFile.open(directory.get(), file, WireLimits.PAGE_BYTES)
+                ? file -> ContainedFile.open(directory.get(), file, ErrorPageSchema.MAX_BYTES)
                 : Files::newInputStream;
         Optional<String> content = SourceFile.read(named.file(), opener, written.origin(), "", faults)
                 .flatMap(kind::content);

@@ -1,12 +1,15 @@
 package io.scrimplb.app.core.config;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +49,7 @@ final class LayerMerge {
                 result.put(name, new ConfigNode.Entry(entry.keyOrigin(), merge(inner, upperObject, lowerObject)));
             } else if (below != null
                     && SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(name)) {
-                result.put(name, SettingsLayers.merge(name, entry, below));
+                result.put(name, mergeProtective(entry, below));
             } else if (below != null
                     && below.value() instanceof Sequence lowerList
                     && entry.value() instanceof Sequence upperList) {
@@ -75,7 +78,7 @@ final class LayerMerge {
                 && !lower.elements().contains(element)) {
             for (ConfigNode other : lower.elements()) {
                 if (other instanceof Mapping replaced && name(replaced).equals(name(application))) {
-                    return SettingsLayers.replace(application, replaced);
+                    return withProtectionOf(application, replaced);
                 }
             }
         }
@@ -86,5 +89,27 @@ final class LayerMerge {
         return application
                 .find(ApplicationSchema.NAME, Scalar.class)
                 .map(name -> ApplicationVersion.nameIn(name.text()));
+    }
+
+    private static Mapping withProtectionOf(Mapping application, Mapping replaced) {
+        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(replaced.entries());
+        all.keySet().retainAll(SettingsSchema.names(Setting.Trait.PROTECTIVE));
+        application
+                .entries()
+                .forEach((name, entry) -> all.merge(name, entry, (lower, upper) -> mergeProtective(upper, lower)));
+        return new Mapping(application.origin(), all);
+    }
+
+    /** Merges a security setting. Lists of filters are concatenated without repeats, and a null removes nothing. */
+    private static ConfigNode.Entry mergeProtective(ConfigNode.Entry upper, ConfigNode.Entry lower) {
+        if (lower.value() instanceof Sequence first && upper.value() instanceof Sequence second) {
+            List<ConfigNode> all = new ArrayList<>(first.elements());
+            List<JsonNode> present = all.stream().map(ConfigJson::toJson).toList();
+            second.elements().stream()
+                    .filter(entry -> !present.contains(ConfigJson.toJson(entry)))
+                    .forEach(all::add);
+            return new ConfigNode.Entry(upper.keyOrigin(), new Sequence(second.origin(), all));
+        }
+        return upper.value() instanceof Scalar scalar && scalar.kind() == ConfigNode.Kind.NULL ? lower : upper;
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
@@ -24,7 +25,7 @@ import java.util.OptionalLong;
  * @param transport the Netty transport
  * @param trustedProxies the proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
  * @param identityProxies the trusted proxies that may also send identity headers such as {@code Remote-User}
- * @param staticBackends the applications on machines without a backend process, each with a unique name
+ * @param staticBackends the applications on machines without a backend process, one for each endpoint
  * @param sections the feature modules' settings; see {@link ConfigSection}
  */
 public record LoadBalancerConfig(
@@ -37,7 +38,7 @@ public record LoadBalancerConfig(
         Transport transport,
         List<AddressRange> trustedProxies,
         List<AddressRange> identityProxies,
-        List<ApplicationDefinition> staticBackends,
+        List<Application> staticBackends,
         Limits limits,
         Timeouts timeouts,
         List<Record> sections) {

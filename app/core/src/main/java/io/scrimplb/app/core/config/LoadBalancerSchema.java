@@ -1,14 +1,14 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
-import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
@@ -79,19 +79,6 @@ final class LoadBalancerSchema {
                     + " it removes such headers from client requests; otherwise clients could forge them. Do not"
                     + " list a CDN. These proxies also count as trusted-proxies.");
 
-    private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
-        if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
-            throw new BadValueException(
-                    "is a Unix socket; for a socket, use the key 'address' in the load balancer's configuration file");
-        }
-        return NetworkTypes.HOST_PORT.parse(text);
-    });
-
-    static final Key<List<HostPort>> ADDRESSES = Key.of(
-            "addresses",
-            new ListType<>("host:port", STATIC_ADDRESS),
-            "Addresses of the application. Host names are looked up again every few seconds. Can be omitted only if"
-                    + " 'files' or 'address' is set, or if a filter responds to all requests.");
     /**
      * The list of static backends. Keys that are common to all applications are defined in {@link ApplicationSchema}.
      */
@@ -100,7 +87,10 @@ final class LoadBalancerSchema {
             new ListType<>(
                     "static backends",
                     ApplicationSchema.withCommon(
-                            ApplicationSchema.NAME, ADDRESSES, LocalTargetSchema.SOCKET, LocalTargetSchema.FILES)),
+                            ApplicationSchema.NAME,
+                            ApplicationSchema.APPLICATION_PORT,
+                            LocalTargetSchema.ADDRESS,
+                            LocalTargetSchema.FILES)),
             "Applications on machines that do not run 'scrimp backend'.");
 
     static final Key<Values> LIMITS = Key.of(
@@ -230,21 +220,24 @@ final class LoadBalancerSchema {
                 TlsSchema.toConfig(values, sections),
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
-                new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
+                new ApplicationDefaults(SettingsSchema.toLayer(values)),
                 transport(values.need(TRANSPORT)),
                 Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
-                        .map(backend -> staticBackend(backend, ScrimpSchema.operatorDirs(root))
-                                .withOrigin(ScrimpSchema.originOf(backend)))
+                        .flatMap(backend ->
+                                staticBackend(backend, ScrimpSchema.operatorDirs(root), ScrimpSchema.originOf(backend))
+                                        .stream())
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),
                 values.need(TIMEOUTS).to(LoadBalancerConfig.Timeouts.class),
                 sections);
     }
 
-    static ApplicationDefinition staticBackend(Values values, AllowedDirs allowed) {
-        return ApplicationSchema.toDefinition(values, allowed).withAddresses(values.need(ADDRESSES));
+    /** Returns one application for each endpoint of a static backend. */
+    static List<Application> staticBackend(Values values, AllowedDirs allowed, Origin origin) {
+        return LocalTargetSchema.atEachAddress(
+                ApplicationSchema.toDefinition(values, allowed).withOrigin(origin), values, allowed);
     }
 }

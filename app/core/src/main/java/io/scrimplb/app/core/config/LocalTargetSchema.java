@@ -2,6 +2,13 @@ package io.scrimplb.app.core.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.HostPort;
@@ -13,8 +20,6 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.NamedEndpoint;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
@@ -27,12 +32,12 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Defines the configuration keys that point an application at a directory, socket or address. These keys are allowed
- * only in local files, not in the admin API or the configuration store.
+ * Defines the configuration keys that point an application at a directory, socket or address. Directories and
+ * sockets are allowed only in local files, not in the admin API or the configuration store.
  */
 final class LocalTargetSchema {
 
-    static final String UNIX = "unix:";
+    static final String UNIX = LocalTarget.UnixSocket.PREFIX;
 
     /** Maximum length of a Unix socket path. The kernel has room for 108 bytes, but Java accepts only 106. */
     private static final int MAX_SOCKET_BYTES = 106;
@@ -122,20 +127,23 @@ final class LocalTargetSchema {
             "Serves a directory on this machine instead of forwarding to a port. See [Files, PHP and Unix"
                     + " sockets](../how-to/static-files.md).");
     static final Key<List<SocketAddress>> ADDRESS = Key.of(
-            "address",
-            new ListType<>("addresses", SOCKET_OR_HOST),
-            "Address on which the application listens: HOST:PORT or unix:PATH. Use this key instead of"
-                    + " 'application-port'. Each address in a"
-                    + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.");
+                    "address",
+                    new ListType<>("addresses", SOCKET_OR_HOST),
+                    "Address on which the application listens: HOST:PORT or unix:PATH. Use this key instead of"
+                            + " 'application-port'. Each address in a"
+                            + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.")
+            .alias("addresses");
 
-    /**
-     * The {@code address} key of a static backend, which names a Unix socket. A static backend that is reached over the
-     * network uses a different key, {@code addresses} (plural).
-     */
-    static final Key<Path> SOCKET = Key.of(
-            "address",
-            new ScalarType<>("unix:PATH", LocalTargetSchema::socket),
-            "Local Unix socket on which the application listens. Use this key instead of a port.");
+    /** The type of {@link #ADDRESS} for authors who have no right to use this machine's sockets. */
+    static final ListType<SocketAddress> NETWORK_ADDRESSES =
+            new ListType<>("addresses", new ScalarType<>("host:port", text -> {
+                SocketAddress address = SOCKET_OR_HOST.parse(text);
+                if (address instanceof UnixDomainSocketAddress) {
+                    throw new BadValueException(
+                            "is a Unix socket; define this application in the load balancer's configuration file or in apps.d");
+                }
+                return address;
+            }));
 
     private LocalTargetSchema() {}
 
@@ -200,17 +208,15 @@ final class LocalTargetSchema {
 
     /** Returns whether an application sets {@code files} or {@code address}. */
     static boolean isLocal(Values application) {
-        return application.has(FILES) || application.has(ADDRESS) || application.has(SOCKET);
+        return application.has(FILES) || application.has(ADDRESS);
     }
 
     /**
      * Checks that an application specifies at most one target (a port, addresses, a socket or files), and that the
      * target is consistent with its other keys.
-     *
-     * @param port the configuration key for the application's port
      */
-    static void check(Values application, Key<?> port, ProblemList problems) {
-        List<Key<?>> places = Stream.<Key<?>>of(port, ADDRESS, SOCKET, FILES)
+    static void check(Values application, ProblemList problems) {
+        List<Key<?>> places = Stream.<Key<?>>of(ApplicationSchema.APPLICATION_PORT, ADDRESS, FILES)
                 .filter(application::has)
                 .toList();
         if (places.size() > 1) {
@@ -225,13 +231,9 @@ final class LocalTargetSchema {
                         ADDRESS, all -> all.isEmpty() || Set.copyOf(all).size() < all.size())) {
             problems.add(application, ADDRESS, "must contain at least one address, without duplicates");
         }
-        boolean unix = application.find(SOCKET).isPresent()
-                || application.is(ADDRESS, all -> all.stream().anyMatch(UnixDomainSocketAddress.class::isInstance));
+        boolean unix = application.is(ADDRESS, all -> all.stream().anyMatch(UnixDomainSocketAddress.class::isInstance));
         if (unix && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.UDP::equals)) {
-            problems.add(
-                    application,
-                    application.has(SOCKET) ? SOCKET : ADDRESS,
-                    "is a Unix socket, which does not work with protocol udp; use a port");
+            problems.add(application, ADDRESS, "is a Unix socket, which does not work with protocol udp; use a port");
         }
         if (application.has(FILES)) {
             if (application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTP)) {
@@ -317,8 +319,7 @@ final class LocalTargetSchema {
                         files.need(LISTING),
                         files.find(PHP),
                         allowed,
-                        toRules(files, allowed)))
-                .or(() -> application.find(SOCKET).map(path -> new LocalTarget.UnixSocket(path, allowed)));
+                        toRules(files, allowed)));
     }
 
     /**
@@ -359,16 +360,15 @@ final class LocalTargetSchema {
     }
 
     /** Returns one definition per address, or the unchanged application if it has no addresses. */
-    static List<ApplicationDefinition> atEachAddress(
-            ApplicationDefinition application, Values values, AllowedDirs allowed) {
-        List<ApplicationDefinition> endpoints = new ArrayList<>();
+    static List<Application> atEachAddress(Application application, Values values, AllowedDirs allowed) {
+        List<Application> endpoints = new ArrayList<>();
         for (SocketAddress address : values.find(ADDRESS).orElse(List.of())) {
             if (address instanceof InetSocketAddress host) {
                 String name = new HostPort(host.getHostString(), host.getPort()).toString();
                 endpoints.add(application.at(host.getPort(), NamedEndpoint.of(name, host.getHostString())));
             } else {
                 LocalTarget socket = new LocalTarget.UnixSocket(((UnixDomainSocketAddress) address).getPath(), allowed);
-                endpoints.add(application.at(socket));
+                endpoints.add(application.withTarget(socket));
             }
         }
         return endpoints.isEmpty() ? List.of(application) : endpoints;

@@ -7,7 +7,6 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.membership.wire.WireLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +18,9 @@ import java.util.List;
 
 /** Value types for configuration settings whose content comes from a PEM file. */
 public final class PemTypes {
+    /** Maximum length of the CA certificates for one application, enough for about ten certificates. */
+    static final int MAX_CA_CHARS = 16 * 1024;
+
     /**
      * CA certificates read from a file.
      *
@@ -31,8 +33,8 @@ public final class PemTypes {
         Path file = ScalarTypes.FILE.parse(text);
         try (InputStream in = Files.newInputStream(file)) {
             String pem = Pem.of(CertificateChains.read(in.readNBytes(Pem.MAX_BYTES + 1)));
-            if (pem.length() > WireLimits.CA_CHARS) {
-                throw new BadValueException(QuotedText.quote(text) + " has more than " + WireLimits.CA_CHARS / 1024
+            if (pem.length() > MAX_CA_CHARS) {
+                throw new BadValueException(QuotedText.quote(text) + " has more than " + MAX_CA_CHARS / 1024
                         + " KiB of certificates; use a file with only the CA that signed the application's"
                         + " certificate");
             }
@@ -70,7 +72,7 @@ public final class PemTypes {
         }
         throw new BadValueException(QuotedText.quote(text)
                 + " has no usable certificates; check that the file exists, that this user may read"
-                + " it, and that it contains at most " + WireLimits.CA_CHARS / 1024
+                + " it, and that it contains at most " + MAX_CA_CHARS / 1024
                 + " KiB of certificates in PEM format");
     });
 
@@ -81,7 +83,7 @@ public final class PemTypes {
     static final ScalarType<Authorities> INLINE_AUTHORITIES = new ScalarType<>("certificates in PEM format", text -> {
         try {
             String pem = Pem.of(CertificateChains.read(text.getBytes(StandardCharsets.UTF_8)));
-            if (pem.length() <= WireLimits.CA_CHARS) {
+            if (pem.length() <= MAX_CA_CHARS) {
                 return new Authorities(Path.of(""), pem);
             }
         } catch (PemException bad) {
@@ -89,7 +91,7 @@ public final class PemTypes {
                     "must be certificates in PEM format, starting with -----BEGIN CERTIFICATE-----, but "
                             + bad.getMessage());
         }
-        throw new BadValueException("has more than " + WireLimits.CA_CHARS / 1024 + " KiB of certificates");
+        throw new BadValueException("has more than " + MAX_CA_CHARS / 1024 + " KiB of certificates");
     });
 
     /**

@@ -1,42 +1,42 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import java.util.List;
 
 /**
  * An operator's settings for one application or for all applications.
  *
- * @param written the settings, which conform to {@link SettingsSchema#DEFAULTS}
+ * @param layer the settings, which conform to {@link SettingsSchema#DEFAULTS}
  * @param removedFilters the names of the inherited filters to remove
  * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
  *     so the affected applications must not be served
  */
-public record SettingsDocument(Mapping written, List<String> removedFilters, boolean complete) {
-    public static final SettingsDocument NONE =
-            new SettingsDocument(Mapping.empty(ValueOrigin.DEFAULT), List.of(), true);
+public record SettingsDocument(SettingsLayer layer, List<String> removedFilters, boolean complete) {
+    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), true);
 
     /**
      * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code
      * respond} and {@code rewrite} filters go in front instead, because the first match wins.
      */
-    Mapping over(Mapping lower) {
-        Mapping first = SettingsLayers.withFilters(
-                written, kind -> RespondSchema.RESPOND.matches(kind) || RespondSchema.REWRITE.matches(kind));
-        Mapping kept = SettingsLayers.withoutFilters(lower, removedFilters);
-        return SettingsLayers.merge(written, SettingsLayers.merge(kept, first));
+    SettingsLayer over(SettingsLayer lower) {
+        SettingsLayer first = layer.withFilters(
+                filter -> RespondSchema.RESPOND.matches(filter.kind()) || RespondSchema.REWRITE.matches(filter.kind()));
+        return layer.over(withoutRemoved(lower).over(first));
+    }
+
+    /** Returns {@code lower} without the filters that this document removes. */
+    SettingsLayer withoutRemoved(SettingsLayer lower) {
+        return removedFilters.isEmpty() ? lower : lower.withFilters(filter -> !removedFilters.contains(filter.kind()));
     }
 
     /** Returns whether this document has any filters, including filters that cannot be parsed. */
     public boolean hasFilters() {
-        return !complete || written.entries().containsKey(SettingsSchema.FILTERS.name());
+        return !complete || !layer.entries().isEmpty();
     }
 
     public boolean isEmpty() {
-        return complete && written.entries().isEmpty() && removedFilters.isEmpty();
+        return complete && layer.isEmpty() && removedFilters.isEmpty();
     }
 
     /**
@@ -46,18 +46,11 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
      *     filter that tests the host name does not need HTTP
      */
     public boolean needsHttp(boolean named) {
-        boolean forHttp = new SchemaReader(new ProblemList(), (key, siblings) -> key.type())
-                        .read(new ObjectType(true, SettingsSchema.MERGED), written, "")
-                        .flatMap(values -> values.find(SettingsSchema.FILTERS))
-                        .orElse(List.of())
-                        .stream()
-                        .anyMatch(entry -> FilterSchema.HTTP_KINDS.stream().anyMatch(entry::has)
-                                || !ConditionSchema.beyondConnections(entry, named)
-                                        .isEmpty());
+        boolean forHttp = SettingsSchema.read(layer.written(), new ProblemList()).need(SettingsSchema.FILTERS).stream()
+                .anyMatch(entry -> FilterSchema.HTTP_KINDS.stream().anyMatch(entry::has)
+                        || !ConditionSchema.beyondConnections(entry, named).isEmpty());
         return forHttp
-                || SettingsSchema.names(Setting.Trait.NEEDS_HTTP).stream()
-                        .anyMatch(name -> !name.equals(SettingsSchema.FILTERS.name())
-                                && written.entries().containsKey(name));
+                || SettingsSchema.names(Setting.Trait.NEEDS_HTTP).stream().anyMatch(layer.values()::containsKey);
     }
 
     /**
@@ -66,7 +59,7 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
      */
     public List<String> notForUdp() {
         return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()
-                .filter(written.entries()::containsKey)
+                .filter(layer.values()::containsKey)
                 .toList();
     }
 }

@@ -1,20 +1,24 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.core.config.Setting.Phase;
 import io.scrimplb.app.core.config.Setting.Trait;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.RolloutSettings;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
-import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -28,8 +32,10 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import java.time.Duration;
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -37,8 +43,7 @@ import java.util.regex.Pattern;
  * The keys that can be set both on an application and in {@code load-balancer-config}. The values in {@code
  * load-balancer-config} are the defaults for all applications.
  *
- * <p>To add a setting, add an entry to {@link #ALL}. Unless the setting is a filter, also add a field to a spec and set
- * that field in {@link #toSettings}.
+ * <p>To add a setting, add an entry to {@link #ALL}, and use its value in {@link #toSettings}.
  */
 final class SettingsSchema {
     /**
@@ -173,8 +178,10 @@ final class SettingsSchema {
                     + " Off by default.");
 
     /** The filters for all applications. They cannot be overridden, and run before each application's own filters. */
-    static final Key<List<Values>> FILTERS =
-            Key.of("filters", FilterSchema.FILTERS, "Filters applied, in order, to the requests of all applications.");
+    static final Key<List<Values>> FILTERS = Key.of(
+            SettingsLayer.FILTERS,
+            FilterSchema.FILTERS,
+            "Filters applied, in order, to the requests of all applications.");
 
     static final Key<List<Values>> OWN_FILTERS = Key.of(
             FILTERS.name(),
@@ -182,88 +189,36 @@ final class SettingsSchema {
             "Filters applied, in order, to this application's requests after the load balancer's filters.");
 
     /** All settings, in the order of the reference page. */
-    static final List<Setting> ALL = List.of(
-            Setting.of(BalanceSchema.BALANCE, ApplicationSettings::balance),
+    private static final List<Setting<?>> ALL = List.of(
+            Setting.of(BalanceSchema.BALANCE, BalanceSchema::policy),
+            Setting.of(BalanceSchema.STICKY, Trait.NEEDS_CONNECTIONS),
+            Setting.of(CookieSchema.STICKY_COOKIE, cookie -> cookie.to(CookieSpec.class), Trait.NEEDS_CONNECTIONS),
+            Setting.of(RolloutSchema.ROLLOUT, rollout -> rollout.to(RolloutSettings.class))
+                    .withOwnKey(RolloutSchema.OWN_ROLLOUT),
+            // Only the load balancer that connects to the endpoints can check them.
             Setting.of(
-                    BalanceSchema.STICKY,
-                    all -> all.balance() instanceof BalancePolicy.Sticky,
-                    Trait.NEEDS_CONNECTIONS),
-            Setting.of(
-                    CookieSchema.STICKY_COOKIE,
-                    all -> all.balance() instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT,
-                    Trait.NEEDS_CONNECTIONS),
-            Setting.of(RolloutSchema.ROLLOUT, ApplicationSettings::rollout).withOwnKey(RolloutSchema.OWN_ROLLOUT),
-            // Health checks are not announced to parent load balancers, because only the load balancer that connects to
-            // the endpoints can check them.
-            Setting.of(HEALTH, all -> all.health().check(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
-            Setting.of(MAX_EJECTED, all -> all.health().maxEjectedPercent()),
-            Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout(), Trait.NEEDS_CONNECTIONS),
-            Setting.of(TimeoutSchema.OWN_TIMEOUTS, all -> all.health().timeouts(), Trait.NO_DEFAULT)
+                    HEALTH, health -> health.to(HealthCheckSpec.class), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
+            Setting.of(MAX_EJECTED),
+            Setting.of(RETRY_TIMEOUT, Trait.NEEDS_CONNECTIONS),
+            Setting.of(TimeoutSchema.OWN_TIMEOUTS, timeouts -> timeouts.to(EndpointTimeouts.class), Trait.NO_DEFAULT)
                     .withOwnKey(TimeoutSchema.OWN_TIMEOUTS),
-            Setting.of(
-                    ALWAYS_REUSE,
-                    all -> all.health().reuse() == HealthSpec.Reuse.ALWAYS,
-                    Trait.NOT_FOR_PARENTS,
-                    Trait.NEEDS_CONNECTIONS),
-            Setting.of(
-                    REUSE_CONNECTIONS,
-                    all -> all.health().reuse() != HealthSpec.Reuse.NEVER,
-                    Trait.NOT_FOR_PARENTS,
-                    Trait.NEEDS_CONNECTIONS),
-            Setting.of(SLOW_START, all -> all.health().slowStart()),
-            Setting.of(MAX_IN_FLIGHT, all -> all.queue().maxInFlight()),
-            Setting.of(QUEUE_SIZE, all -> all.queue().maxWaiting(), Trait.NEEDS_CONNECTIONS),
-            Setting.of(QUEUE_TIMEOUT, all -> all.queue().maxWait(), Trait.NEEDS_CONNECTIONS),
-            Setting.filter(
-                    FilterSchema.RATE_LIMIT,
-                    Phase.LIMIT,
-                    RateLimitSpec.class::isInstance,
-                    limit -> List.of(FilterSchema.rateLimit(limit)),
-                    Trait.PROTECTIVE),
-            Setting.filter(
-                    FilterSchema.BODY_BYTES,
-                    Phase.LIMIT,
-                    filter -> filter instanceof BodyLimitFilter,
-                    bytes -> List.of(new BodyLimitFilter(bytes)),
-                    Trait.PROTECTIVE),
-            Setting.filter(FilterSchema.LOG_REQUESTS, Phase.OBSERVE, filter -> filter instanceof LogFilter, List::of),
-            Setting.filter(
-                    FilterSchema.TRACE,
-                    Phase.OBSERVE,
-                    filter -> filter instanceof TraceFilter,
-                    wanted -> wanted ? List.of(new TraceFilter()) : List.of()),
-            Setting.filter(
-                    COMPRESS,
-                    Phase.OBSERVE,
-                    CompressSpec.ON::equals,
-                    wanted -> wanted ? List.of(CompressSpec.ON) : List.of(),
-                    Trait.NOT_FOR_PARENTS),
-            Setting.filter(
-                            ErrorPageSchema.ERROR_PAGES,
-                            Phase.OBSERVE,
-                            filter -> filter instanceof ErrorPagesFilter,
-                            ErrorPageSchema::filters)
+            Setting.of(ALWAYS_REUSE, Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
+            Setting.of(REUSE_CONNECTIONS, Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
+            Setting.of(SLOW_START),
+            Setting.of(MAX_IN_FLIGHT),
+            Setting.of(QUEUE_SIZE, Trait.NEEDS_CONNECTIONS),
+            Setting.of(QUEUE_TIMEOUT, Trait.NEEDS_CONNECTIONS),
+            Setting.of(FilterSchema.RATE_LIMIT, FilterSchema::rateLimit, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
+            Setting.of(FilterSchema.BODY_BYTES, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
+            Setting.of(FilterSchema.LOG_REQUESTS, Trait.NEEDS_HTTP),
+            Setting.of(FilterSchema.TRACE, Trait.NEEDS_HTTP),
+            Setting.of(COMPRESS, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
+            Setting.of(ErrorPageSchema.ERROR_PAGES, ErrorPageSchema::filter, Trait.NEEDS_HTTP)
                     .withOwnKey(ErrorPageSchema.OWN_ERROR_PAGES),
-            Setting.filter(
-                    PLAIN_HTTP,
-                    Phase.OBSERVE,
-                    PlainHttp.WANTED::equals,
-                    wanted -> wanted ? List.of(PlainHttp.WANTED) : List.of()),
-            Setting.filter(
-                    TEMPORARY_REDIRECT,
-                    Phase.OBSERVE,
-                    filter -> filter instanceof TemporaryRedirect,
-                    wanted -> wanted ? List.of(new TemporaryRedirect()) : List.of()),
+            Setting.of(PLAIN_HTTP, Trait.NEEDS_HTTP),
+            Setting.of(TEMPORARY_REDIRECT, Trait.NEEDS_HTTP),
             // Hide these filters from parent load balancers, so that they are not applied twice.
-            Setting.filter(
-                            FILTERS,
-                            Phase.PROCESS,
-                            SettingsSchema::hasNoOwnKey,
-                            entries -> entries.stream()
-                                    .flatMap(entry -> FilterSchema.filters(entry).stream())
-                                    .toList(),
-                            Trait.PROTECTIVE,
-                            Trait.NOT_FOR_PARENTS)
+            Setting.of(FILTERS, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
 
     /** The keys of the settings as they appear in {@code load-balancer-config}. */
@@ -278,6 +233,8 @@ final class SettingsSchema {
     /** The keys of the settings as they appear in an application. */
     static final List<Key<?>> OWN = ALL.stream().<Key<?>>map(Setting::ownKey).toList();
 
+    private static final Values BUILT_IN = read(Mapping.empty(ValueOrigin.DEFAULT), new ProblemList());
+
     private SettingsSchema() {}
 
     /** Returns the names of the keys that have the given trait. */
@@ -288,50 +245,123 @@ final class SettingsSchema {
                 .toList();
     }
 
-    private static boolean hasNoOwnKey(FilterSpec filter) {
-        return ALL.stream()
-                .filter(setting -> !setting.key().name().equals(FILTERS.name()))
-                .flatMap(setting -> setting.filters().stream())
-                .noneMatch(filters -> filters.recognizes().test(filter));
+    /** Returns the settings that are written in valid {@code values}. */
+    static SettingsLayer toLayer(Values values) {
+        Map<String, SettingsLayer.Value> parsed = new HashMap<>();
+        for (Setting<?> setting : ALL) {
+            values.written(List.of(setting.key(), setting.ownKey()))
+                    .entries()
+                    .forEach((name, entry) -> parsed.put(
+                            name,
+                            new SettingsLayer.Value(
+                                    entry.value(), setting.valueIn(values).orElseThrow())));
+        }
+        parsed.remove(FILTERS.name());
+        List<Values> entries =
+                values.find(FILTERS).or(() -> values.find(OWN_FILTERS)).orElse(List.of());
+        return new SettingsLayer(
+                parsed,
+                entries.stream()
+                        .map(FilterSchema::byKind)
+                        .filter(entry -> !entry.isEmpty())
+                        .toList());
     }
 
-    /**
-     * Converts parsed values to settings.
-     *
-     * @param values valid values parsed with {@link #MERGED}
-     */
-    static ApplicationSettings toSettings(Values values) {
-        List<FilterSpec> filters = ALL.stream()
-                .flatMap(setting -> setting.filters().stream())
-                .sorted(Comparator.comparing(Setting.Filters::phase))
-                .flatMap(entry -> entry.reader().apply(values).stream())
-                .toList();
+    /** Parses settings that are known to be valid. */
+    static SettingsLayer toLayer(Mapping valid) {
+        return toLayer(read(valid, new ProblemList()));
+    }
+
+    static Values read(Mapping settings, ProblemList problems) {
+        return new SchemaReader(problems, (key, siblings) -> key.type())
+                .read(new ObjectType(true, MERGED), settings, "")
+                .orElseThrow();
+    }
+
+    /** Returns a layer that only sets {@code compress}. */
+    static SettingsLayer compression(boolean on, ValueOrigin origin) {
+        var value = new SettingsLayer.Value(
+                new ConfigNode.Scalar(origin, ConfigNode.Kind.BOOLEAN, Boolean.toString(on)), on);
+        return new SettingsLayer(Map.of(COMPRESS.name(), value), List.of());
+    }
+
+    /** Completes the merged layers of an application with the built-in defaults. */
+    static ApplicationSettings toSettings(SettingsLayer all) {
         return new ApplicationSettings(
-                BalanceSchema.policy(values),
+                balance(all),
                 new HealthSpec(
-                        values.find(HEALTH).map(health -> health.to(HealthCheckSpec.class)),
-                        values.need(MAX_EJECTED),
-                        values.need(SLOW_START),
-                        values.find(RETRY_TIMEOUT).flatMap(timeout -> timeout),
+                        all.find(HEALTH.name(), HealthCheckSpec.class),
+                        need(all, MAX_EJECTED),
+                        need(all, SLOW_START),
+                        find(all, RETRY_TIMEOUT).flatMap(timeout -> timeout),
                         SiteSpec.UNKNOWN,
-                        values.find(TimeoutSchema.OWN_TIMEOUTS)
-                                .map(timeouts -> timeouts.to(EndpointTimeouts.class))
+                        all.find(TimeoutSchema.OWN_TIMEOUTS.name(), EndpointTimeouts.class)
                                 .orElse(EndpointTimeouts.NONE),
-                        reuse(values)),
+                        reuse(all)),
                 new QueueSpec(
-                        values.find(MAX_IN_FLIGHT).orElse(QueueSpec.DEFAULT.maxInFlight()),
-                        values.need(QUEUE_SIZE),
-                        values.need(QUEUE_TIMEOUT)),
-                filters,
-                values.find(RolloutSchema.ROLLOUT)
-                        .map(rollout -> rollout.to(RolloutSettings.class))
-                        .orElse(RolloutSettings.DEFAULT));
+                        find(all, MAX_IN_FLIGHT).orElse(QueueSpec.DEFAULT.maxInFlight()),
+                        need(all, QUEUE_SIZE),
+                        need(all, QUEUE_TIMEOUT)),
+                filters(all),
+                all.find(RolloutSchema.ROLLOUT.name(), RolloutSettings.class).orElse(RolloutSettings.DEFAULT));
     }
 
-    private static HealthSpec.Reuse reuse(Values values) {
-        if (!values.need(REUSE_CONNECTIONS)) {
+    /** Returns the listed filters together with the filters that implement other settings. */
+    static List<FilterSpec> filters(SettingsLayer all) {
+        List<FilterSpec> filters = new ArrayList<>();
+        // These see every request, even one that a later filter rejects.
+        find(all, FilterSchema.LOG_REQUESTS).ifPresent(filters::add);
+        if (isOn(all, FilterSchema.TRACE)) {
+            filters.add(new TraceFilter());
+        }
+        if (isOn(all, COMPRESS)) {
+            filters.add(CompressSpec.ON);
+        }
+        all.find(ErrorPageSchema.ERROR_PAGES.name(), ErrorPagesFilter.class)
+                .filter(filter -> !filter.pages().isEmpty())
+                .ifPresent(filters::add);
+        if (isOn(all, PLAIN_HTTP)) {
+            filters.add(PlainHttp.WANTED);
+        }
+        if (isOn(all, TEMPORARY_REDIRECT)) {
+            filters.add(new TemporaryRedirect());
+        }
+        filters.addAll(all.filters());
+        // The limits come last, so that a rejected request does not count against them.
+        all.find(FilterSchema.RATE_LIMIT.name(), RateLimitSpec.class).ifPresent(filters::add);
+        find(all, FilterSchema.BODY_BYTES).map(BodyLimitFilter::new).ifPresent(filters::add);
+        return filters;
+    }
+
+    private static BalancePolicy balance(SettingsLayer all) {
+        BalancePolicy chosen =
+                all.find(BalanceSchema.BALANCE.name(), BalancePolicy.class).orElse(BalancePolicy.P2C);
+        CookieSpec cookie =
+                all.find(CookieSchema.STICKY_COOKIE.name(), CookieSpec.class).orElse(CookieSpec.DEFAULT);
+        if (chosen instanceof BalancePolicy.Sticky sticky) {
+            return new BalancePolicy.Sticky(sticky.first(), cookie);
+        }
+        return isOn(all, BalanceSchema.STICKY) ? new BalancePolicy.Sticky(chosen, cookie) : chosen;
+    }
+
+    private static HealthSpec.Reuse reuse(SettingsLayer all) {
+        if (!isOn(all, REUSE_CONNECTIONS)) {
             return HealthSpec.Reuse.NEVER;
         }
-        return values.need(ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
+        return isOn(all, ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
+    }
+
+    /** Returns the value or the default of a setting that has no converter. */
+    @SuppressWarnings("unchecked") // toLayer stores the value that the key's own type has parsed.
+    private static <T> Optional<T> find(SettingsLayer all, Key<T> key) {
+        return all.find(key.name(), Object.class).map(value -> (T) value).or(() -> BUILT_IN.find(key));
+    }
+
+    private static <T> T need(SettingsLayer all, Key<T> key) {
+        return find(all, key).orElseThrow();
+    }
+
+    private static boolean isOn(SettingsLayer all, Key<Boolean> key) {
+        return find(all, key).orElse(false);
     }
 }

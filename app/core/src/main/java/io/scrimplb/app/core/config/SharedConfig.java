@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
@@ -18,7 +19,7 @@ import java.util.stream.Collectors;
  * @param applications the overrides by application name
  * @param members the administrative states by member name. A member is named after its machine, so the name survives
  *     restarts
- * @param staticBackends the static backends, sorted by name. They replace entries with the same name in the
+ * @param staticBackends the endpoints of the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
  * @param overrideStamps see {@link #overrideMillis}
@@ -27,7 +28,7 @@ public record SharedConfig(
         SettingsDocument defaults,
         Map<String, ApplicationOverride> applications,
         Map<String, AdminState> members,
-        List<ApplicationDefinition> staticBackends,
+        List<Application> staticBackends,
         Optional<String> acmeEmail,
         Map<String, Long> overrideStamps) {
     public static final SharedConfig EMPTY =
@@ -84,9 +85,8 @@ public record SharedConfig(
     public SharedConfig withFormerNamesClosed() {
         Map<String, ApplicationOverride> all = new HashMap<>(applications);
         applications.forEach((name, override) -> {
-            var written = override.settings().written();
-            if (name.contains("@") && written.entries().containsKey(SettingsSchema.FILTERS.name())) {
-                var incomplete = new SettingsDocument(written, List.of(), false);
+            if (name.contains("@") && override.settings().hasFilters()) {
+                var incomplete = new SettingsDocument(override.settings().layer(), List.of(), false);
                 all.put(
                         name.substring(0, name.indexOf('@')),
                         new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
@@ -100,7 +100,7 @@ public record SharedConfig(
      */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
-                .filter(one -> one.getValue().settings().written().entries().containsKey(SettingsSchema.HEALTH.name()))
+                .filter(one -> one.getValue().settings().layer().values().containsKey(SettingsSchema.HEALTH.name()))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
@@ -122,5 +122,10 @@ public record SharedConfig(
      */
     public AdminState member(String host, String handle) {
         return members.getOrDefault(host, AdminState.ENABLED).or(members.getOrDefault(handle, AdminState.ENABLED));
+    }
+
+    /** Returns whether a valid document defines a static backend with this name. */
+    public boolean hasStaticBackend(String name) {
+        return staticBackends.stream().anyMatch(backend -> backend.name().equals(name));
     }
 }

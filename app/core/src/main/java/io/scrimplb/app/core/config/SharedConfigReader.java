@@ -1,7 +1,10 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -18,11 +21,11 @@ import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,7 +49,7 @@ public final class SharedConfigReader {
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
     private final Map<String, Long> overrideStamps;
-    private final List<ApplicationDefinition> staticBackends;
+    private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
     private Optional<String> acmeEmail;
@@ -111,12 +114,8 @@ public final class SharedConfigReader {
                 overrideStamps.compute(name, (same, before) -> stampMillis == 0 ? null : stampMillis);
             }
             case DocumentSchema.MEMBERS -> members.remove(name);
-            case DocumentSchema.STATIC_BACKENDS -> {
-                int at = ApplicationDefinition.find(staticBackends, name);
-                if (at >= 0) {
-                    staticBackends.remove(at);
-                }
-            }
+            case DocumentSchema.STATIC_BACKENDS ->
+                staticBackends.removeIf(backend -> backend.name().equals(name));
             case DocumentSchema.DEFAULTS -> {
                 defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
                 acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
@@ -129,7 +128,7 @@ public final class SharedConfigReader {
     }
 
     /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
-    public static Optional<ApplicationDefinition> placeholder(String name, String text) {
+    public static Optional<Application> placeholder(String name, String text) {
         ProblemList ignored = new ProblemList();
         return new DocumentParser(name, ignored)
                 .parse(text, false)
@@ -139,6 +138,7 @@ public final class SharedConfigReader {
     }
 
     public Result result() {
+        staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
                 new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideStamps),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
@@ -197,13 +197,10 @@ public final class SharedConfigReader {
                 }
             }
             default -> {
-                checks.checkStaticBackends(List.of(values));
+                checks.checkApplications(List.of(values), LocalTargetSchema.ADDRESS);
                 if (found.isEmpty()) {
-                    ApplicationDefinition backend = LoadBalancerSchema.staticBackend(values, AllowedDirs.ANY);
-                    var origin = new Origin(Origin.Kind.DOCUMENT, kind + "/" + name, stampMillis);
-                    staticBackends.add(
-                            -ApplicationDefinition.find(staticBackends, backend.name()) - 1,
-                            backend.withApplication(backend.application().withOrigin(origin)));
+                    Origin origin = new Origin(Origin.Kind.DOCUMENT, kind + "/" + name, stampMillis);
+                    staticBackends.addAll(LoadBalancerSchema.staticBackend(values, AllowedDirs.ANY, origin));
                 }
             }
         }
@@ -275,25 +272,21 @@ public final class SharedConfigReader {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
         if (!faulty) {
-            return new SettingsDocument(written, removed, true);
+            return new SettingsDocument(SettingsSchema.toLayer(values), removed, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
-        valid.entrySet()
-                .removeIf(entry -> ApplicationDefaults.fault(entry.getKey(), entry.getValue())
-                        .isPresent());
-        // Documents are more restricted than other settings, because their filters cannot name files.
-        ProblemList ofFilters = new ProblemList();
-        new SchemaReader(ofFilters, DocumentSchema::typeOf)
-                .read(
-                        ObjectType.optional(SettingsSchema.FILTERS),
-                        values.written(List.of(SettingsSchema.FILTERS, SettingsSchema.OWN_FILTERS)),
-                        "");
-        if (!ofFilters.isEmpty()) {
-            valid.remove(SettingsSchema.FILTERS.name());
-        }
+        valid.entrySet().removeIf(entry -> !isValid(new Mapping(written.origin(), Map.ofEntries(entry))));
         boolean complete = SettingsSchema.names(Setting.Trait.PROTECTIVE).stream()
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);
-        return new SettingsDocument(new Mapping(written.origin(), valid), removed, complete);
+        return new SettingsDocument(SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, complete);
+    }
+
+    private static boolean isValid(Mapping settings) {
+        ProblemList found = new ProblemList();
+        new SchemaReader(found, DocumentSchema::typeOf)
+                .read(new ObjectType(true, SettingsSchema.MERGED), settings, "")
+                .ifPresent(values -> new ConfigChecks(found).checkSettings(values, SettingsSchema.FILTERS));
+        return found.isEmpty();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -10,7 +11,6 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.membership.ApplicationProtocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,16 @@
 package io.scrimplb.app.core.feature;
 
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.EventFanOut;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
+import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.seed.io.FailureLog;
 import java.time.Duration;
@@ -27,7 +32,8 @@ public final class FeatureContext {
     private final List<Supplier<List<Problem>>> problemSources = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
-    private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>();
+    private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
+    private final FailureLog eventFailures = new FailureLog("cluster events");
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> checks = new CopyOnWriteArrayList<>();
     private final List<Feature> examined = new CopyOnWriteArrayList<>();
@@ -185,7 +191,20 @@ public final class FeatureContext {
 
     /** Returns a listener that forwards each event to all registered listeners. */
     public MembershipEvents listeners() {
-        return new EventFanOut(listeners, new FailureLog("cluster events")::run);
+        return new EventFanOut(listeners, eventFailures::run);
+    }
+
+    /** Parses each announcement once for all listeners. */
+    private final class AnnouncementReader implements MembershipEvents {
+        @Override
+        public void documentChanged(Member member, MemberDocument document, MemberFacts facts) {
+            Announcement announcement = AnnouncementCodec.decode(document, facts.claims());
+            for (MembershipEvents listener : listeners) {
+                if (listener instanceof AnnouncementEvents events) {
+                    eventFailures.run(() -> events.announced(member, announcement, facts));
+                }
+            }
+        }
     }
 
     private static <T> List<T> all(List<Supplier<List<T>>> sources) {

@@ -145,8 +145,6 @@ public enum CoreProblem implements ProblemCode {
     JOIN_PENDING(warning("cluster", "{machine} has not joined its cluster yet", "{diagnosis}", "{advice}")),
     CLUSTER_ADDRESS_LOST(warning("cluster", "{machine} has lost its cluster address", "{diagnosis}", "{advice}")),
     TOO_MANY_BACKENDS(warning("cluster", "{machine} has too many backends", "{diagnosis}", "{advice}")),
-    ANNOUNCEMENT_INCOMPLETE(
-            warning("cluster", "{machine} left out part of an announcement", "{diagnosis}", "{advice}")),
     CLUSTER_MESSAGE_INVALID(warning("cluster", "{machine} received an invalid message", "{diagnosis}", "{advice}")),
     ANNOUNCEMENT_REFUSED(warning("load balancer", "The load balancer {name} reports a problem", "{report}", ""));
 

@@ -4,12 +4,12 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipStats;
@@ -79,7 +79,7 @@ class MovingMembershipTest {
         }
 
         @Override
-        public void announce(Announcement announcement) {}
+        public void announce(MemberDocument announcement) {}
 
         @Override
         public void send(String loadBalancerId, String topic, String content) {}
@@ -104,7 +104,7 @@ class MovingMembershipTest {
 
         @Override
         public MembershipStats stats() {
-            return new MembershipStats(0, 0, 0, 0, 0, 0);
+            return new MembershipStats(0, 0, 0, 0, 0);
         }
     }
 

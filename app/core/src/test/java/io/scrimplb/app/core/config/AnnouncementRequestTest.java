@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class AnnouncementRequestTest {
         assertThat(application.name()).isEqualTo("blog");
         assertThat(application.applicationPort()).isEqualTo(8081);
         assertThat(application.domains()).containsExactly("blog.example.com");
-        assertThat(application.options().settings()).contains("/up");
+        assertThat(TestSettings.text(application.options().settings())).contains("/up");
         assertThat(read.address())
                 .hasValueSatisfying(
                         address -> assertThat(address.getHostAddress()).isEqualTo("fd00:0:0:0:0:0:0:7"));
@@ -114,6 +114,6 @@ class AnnouncementRequestTest {
 
         assertThat(read.application().options().backendTls().ca()).contains("BEGIN CERTIFICATE");
         assertThatThrownBy(() -> AnnouncementRequest.read("blog", body.formatted(file)))
-                .hasMessageContaining("must be the certificates themselves in PEM format, not a file name");
+                .hasMessageContaining("must be certificates in PEM format");
     }
 }

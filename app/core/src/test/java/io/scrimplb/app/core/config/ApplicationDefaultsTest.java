@@ -2,10 +2,13 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ValueType;
-import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.TraceFilter;
@@ -28,7 +31,6 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How a load balancer reads what others announce. */
@@ -41,13 +43,15 @@ final class ApplicationDefaultsTest {
             + " {\"set\": {\"X-Team\": \"blue\"}}, \"response\": {\"remove\": \"Server\"}}}]";
     private static final ApplicationSettings BUILT_IN = ApplicationDefaults.BUILT_IN.settings();
 
-    private final List<String> refused = new ArrayList<>();
-
     @TempDir
     private Path directory;
 
     private ApplicationSettings read(String own) {
-        return ApplicationDefaults.BUILT_IN.with(own, refused::add).orElseThrow();
+        return ApplicationDefaults.BUILT_IN.of(shop(own)).orElseThrow();
+    }
+
+    private static Application shop(String settings) {
+        return Application.named("shop").withSettings(TestSettings.of(settings));
     }
 
     private ScrimpConfig config(String text) throws Exception {
@@ -63,17 +67,19 @@ final class ApplicationDefaultsTest {
 
     @Test
     void whatABackendReadsFromItsFileArrivesAtTheLoadBalancer() throws Exception {
-        ApplicationDefinition application = config(
+        Application application = config(
                         "{\"backend-config\": {\"applications\": [{\"name\": \"shop\", \"application-port\": 80, " + ALL
                                 + "}]}}")
                 .backend()
                 .applications()
                 .get(0);
-        Application announced = application.application();
+        Application announced = AnnouncementCodec.decode(
+                        AnnouncementCodec.encode(new Announcement(1, null, List.of(application))), Claims.UNLIMITED)
+                .applications()
+                .get(0);
 
-        ApplicationSettings settings = read(String.valueOf(announced.options().settings()));
+        ApplicationSettings settings = Loading.settings(announced);
 
-        assertThat(refused).isEmpty();
         assertThat(settings)
                 .isEqualTo(Loading.settings(application))
                 .isEqualTo(new ApplicationSettings(
@@ -105,9 +111,8 @@ final class ApplicationDefaultsTest {
     @Test
     void aStaticBackendTakesEveryKeyOfAnAnnouncedApplication() throws Exception {
         List<String> announced = names(ApplicationSchema.APPLICATION.keys());
-        announced.remove("application-port");
 
-        ApplicationDefinition backend = config("{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"shop\","
+        Application backend = config("{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"shop\","
                         + " \"addresses\": \"10.0.0.7:80\", \"version\": \"3\", " + ALL + "}]}}")
                 .loadBalancer()
                 .staticBackends()
@@ -120,11 +125,8 @@ final class ApplicationDefaultsTest {
                 .containsAll(announced.stream()
                         .filter(key -> !List.of("sleep-after", "unit").contains(key))
                         .toList());
-        assertThat(backend.application().version()).isEqualTo("3");
-        assertThat(read(String.valueOf(backend.application().options().settings()))
-                        .queue()
-                        .maxInFlight())
-                .isEqualTo(7);
+        assertThat(backend.version()).isEqualTo("3");
+        assertThat(Loading.settings(backend).queue().maxInFlight()).isEqualTo(7);
     }
 
     @Test
@@ -135,17 +137,16 @@ final class ApplicationDefaultsTest {
                 .loadBalancer()
                 .defaults();
 
-        ApplicationSettings settings = defaults.with(
-                        "{\"max-in-flight\": 60, \"filters\": [{\"allow\": \"10.0.0.0/8\"}]}", refused::add)
+        ApplicationSettings settings = defaults.of(
+                        shop("{\"max-in-flight\": 60, \"filters\": [{\"allow\": \"10.0.0.0/8\"}]}"))
                 .orElseThrow();
 
-        assertThat(refused).isEmpty();
         assertThat(defaults.settings().queue().maxInFlight()).isEqualTo(50);
         assertThat(settings.queue().maxInFlight()).isEqualTo(60);
         assertThat(settings.health().slowStart()).isEqualTo(Duration.ofSeconds(10));
         assertThat(settings.health().check())
                 .hasValueSatisfying(check -> assertThat(check.path()).isEmpty());
-        assertThat(settings.differences(defaults.settings())).containsExactly("max-in-flight", "filters");
+
         assertThat(settings.filters())
                 .as("the operator's filters come first, and an application cannot remove them")
                 .containsExactly(
@@ -159,7 +160,7 @@ final class ApplicationDefaultsTest {
                 .loadBalancer()
                 .defaults();
 
-        assertThat(defaults.with("{\"filters\": null, \"rate-limit\": null}", refused::add))
+        assertThat(defaults.of(shop("{\"filters\": null, \"rate-limit\": null}")))
                 .contains(defaults.settings());
     }
 
@@ -192,7 +193,7 @@ final class ApplicationDefaultsTest {
                 .defaults();
         FilterSpec common = defaults.settings().filters().get(0);
 
-        assertThat(defaults.with("{\"filters\": [{\"allow\": \"10.0.0.0/8\", " + cors + "}]}", refused::add)
+        assertThat(defaults.of(shop("{\"filters\": [{\"allow\": \"10.0.0.0/8\", " + cors + "}]}"))
                         .orElseThrow()
                         .filters())
                 .containsExactly(common, new AllowSpec(List.of("10.0.0.0/8")));
@@ -200,76 +201,61 @@ final class ApplicationDefaultsTest {
                 .containsExactly(common, common);
     }
 
-    /** The schema has to bound everything, since members with join tokens announce it. */
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            value = {
-                "{\"max-in-flight\": 0, \"queue-size\": 3}|max-in-flight must be a number from 1",
-                "{\"queue-size\": 3, \"queue-timeout\": \"10h\"}|queue-timeout must be",
-                "{\"queue-size\": 3, \"health\": {\"interval\": \"1ms\"}}|health.interval must be",
-                "{\"queue-size\": 3, \"health\": {\"path\": \"/ HTTP/1.1\\r\\nX: y\"}}|health.path must be a path",
-                "{\"queue-size\": 3, \"health\": {\"expected-status\": [\"399-200\"]}}|health.expected-status[0] must"
-                        + " be",
-                "{\"queue-size\": 3, \"health\": {\"colour\": 1}}|health.colour unknown key",
-                "{\"queue-size\": 3, \"balance\": \"quick\"}|balance.policy unknown policy",
-                "{\"queue-size\": 3, \"balance\": {\"policy\": \"hash\", \"key\": \"cookie:a b\"}}|balance.key must be",
-                "{\"queue-size\": 3, \"max-ejected\": \"101%\"}|max-ejected must be a percentage",
-                "{\"queue-size\": 3, \"newer\": {\"a\": [1]}}|newer is not supported by this version"
-            })
-    void aBadOrUnknownSettingIsRefusedAndTheOthersApply(String own, String refusal) {
-        ApplicationSettings settings = read(own);
-
-        assertThat(refused).singleElement().asString().startsWith(refusal).doesNotContain("\n");
-        assertThat(settings)
-                .isEqualTo(new ApplicationSettings(
-                        BalancePolicy.P2C,
-                        HealthSpec.DEFAULT,
-                        new QueueSpec(Integer.MAX_VALUE, 3, Duration.ofSeconds(5)),
-                        List.of(),
-                        RolloutSettings.DEFAULT));
-    }
-
-    /** Without its filters, an application may be open to everybody. */
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "",
-                "{",
-                "[]",
-                "7",
-                "{\"rate-limit\": {\"per\": \"1s\"}}",
-                "{\"body-bytes\": \"few\"}",
-                "{\"filters\": [{\"allow\": null}]}",
-                "{\"queue-size\": 3, \"queue-size\": 4}",
-                "{\"a\":1} {}",
-                "{\"filters\": [{\"newer\": {}}]}",
-                "{\"filters\": [{\"allow\": \"10.0.0.0/99\"}]}",
-                "{\"filters\": [{\"headers\": {\"request\": {\"set\": {\"Host\": \"x\"}}}}]}",
-                "{\"filters\": [{\"headers\": {\"request\": {\"set\": {\"A\": \"x\\r\\nB: y\"}}}}]}",
-                "{\"filters\": [{\"headers\": {\"request\": {\"set\": {\"A B\": \"x\"}}}}]}",
-                "{\"filters\": {\"allow\": \"10.0.0.0/8\"}}"
-            })
-    void anApplicationWithoutReadableFiltersIsNotServed(String own) {
-        assertThat(ApplicationDefaults.BUILT_IN.with(own, refused::add)).isEmpty();
-        assertThat(refused).singleElement().asString().doesNotContain("\n");
-    }
-
-    /** Otherwise the status would not say that backends announce different values. */
-    @Test
-    void everySettingCanBeCompared() {
-        ApplicationSettings other = read(
-                "{" + ALL + ", \"rollout\": {\"gate\": false}, \"retry-timeout\": \"1s\","
-                        + " \"sticky-cookie\": {\"name\": \"lb\"}, \"compress\": true, \"plain-http\": true,"
-                        + " \"temporary-redirect\": true,"
-                        + " \"always-reuse\": false, \"reuse-connections\": false, \"timeouts\": {\"connect\": \"1s\"}, \"error-pages\": {\"502\": \"<p>\"}}");
-
-        assertThat(BUILT_IN.differences(other)).containsExactlyInAnyOrderElementsOf(names(SettingsSchema.MERGED));
-    }
-
     private static List<String> names(List<Key<?>> keys) {
         List<String> names = new ArrayList<>();
         keys.forEach(key -> names.add(key.name()));
         return names;
+    }
+
+    private static String accessHash(String filters) {
+        return ApplicationDefaults.BUILT_IN.ownAccessHash(shop("{\"filters\": " + filters.replace('\'', '"') + "}"));
+    }
+
+    @Test
+    void accessHashIgnoresOrderGroupingAndOtherFilters() throws Exception {
+        Application labelled = ApplicationLabels.read(
+                "shop",
+                Map.of(
+                        "name",
+                        "shop",
+                        "port",
+                        "80",
+                        "filters.0.deny",
+                        "10.0.0.7",
+                        "filters.0.allow",
+                        "::1, 10.0.0.0/8"));
+
+        assertThat(accessHash("[{'deny': '10.0.0.7', 'compress': true}, {'allow': ['10.0.0.0/8', '::1']}]"))
+                .isNotEmpty()
+                .isEqualTo(ApplicationDefaults.BUILT_IN.ownAccessHash(labelled));
+    }
+
+    @Test
+    void accessHashTellsDifferentProtectionApart() {
+        assertThat(accessHash("[{'compress': true}, {'respond': {'status': 200}}]"))
+                .isEmpty();
+        assertThat(List.of(
+                        "",
+                        accessHash("[{'allow': '::1'}]"),
+                        accessHash("[{'allow': '::2'}]"),
+                        accessHash("[{'deny': '::1'}]"),
+                        accessHash("[{'allow': '::1', 'when': {'paths': '/a'}}]"),
+                        accessHash("[{'allow': '::1', 'unless': {'paths': '/a'}}]"),
+                        accessHash("[{'respond': {'status': 403}}]")))
+                .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"HTTP", "TCP", "UDP"})
+    void parentAcceptsTheDefaultsOfItsChildForEveryProtocol(ApplicationProtocol protocol) throws Exception {
+        ApplicationDefaults defaults = config("{\"load-balancer-config\": {\"compress\": true, " + ALL + "}}")
+                .loadBalancer()
+                .defaults();
+        Application own =
+                Application.named("shop").withPort(80).withListenPort(8000).withProtocol(protocol);
+        var announcement = new Announcement(1, null, List.of(own.withSettings(defaults.forParents(own))));
+
+        assertThat(AnnouncementCodec.decode(AnnouncementCodec.encode(announcement), Claims.UNLIMITED))
+                .isEqualTo(announcement);
     }
 }

@@ -3,8 +3,8 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.membership.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +27,7 @@ class ApplicationDirectoryTest {
 
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
-                .extracting(application ->
-                        application.name() + application.application().applicationPort())
+                .extracting(application -> application.name() + application.applicationPort())
                 .containsExactly("one1", "two2", "three3");
     }
 
@@ -40,9 +39,7 @@ class ApplicationDirectoryTest {
 
         ApplicationDirectory.Reading reading = read();
 
-        assertThat(reading.applications())
-                .extracting(ApplicationDefinition::name)
-                .containsExactly("three");
+        assertThat(reading.applications()).extracting(Application::name).containsExactly("three");
         assertThat(lines(reading))
                 .satisfiesExactly(
                         line -> assertThat(line).isEqualTo("a.scrimp.json:1:1 application-port: is required"),
@@ -61,9 +58,7 @@ class ApplicationDirectoryTest {
 
         ApplicationDirectory.Reading reading = read();
 
-        assertThat(reading.applications())
-                .extracting(ApplicationDefinition::name)
-                .containsExactly("two");
+        assertThat(reading.applications()).extracting(Application::name).containsExactly("two");
         assertThat(lines(reading))
                 .singleElement()
                 .asString()
@@ -79,7 +74,6 @@ class ApplicationDirectoryTest {
         ApplicationDirectory.Reading reading = read();
 
         assertThat(reading.applications())
-                .extracting(ApplicationDefinition::application)
                 .extracting(Application::applicationPort)
                 .containsExactly(1);
         assertThat(lines(reading))
@@ -110,9 +104,7 @@ class ApplicationDirectoryTest {
         write("scrimp.json", "{\"lb\": true}");
 
         assertThat(read().problems()).isEmpty();
-        assertThat(read().applications())
-                .extracting(ApplicationDefinition::name)
-                .containsExactly("blog", "shop", "cart", "wiki");
+        assertThat(read().applications()).extracting(Application::name).containsExactly("blog", "shop", "cart", "wiki");
     }
 
     @Test
@@ -156,8 +148,7 @@ class ApplicationDirectoryTest {
 
         assertThat(read().applications())
                 .singleElement()
-                .satisfies(application ->
-                        assertThat(application.application().version()).isEqualTo("${PATH}"));
+                .satisfies(application -> assertThat(application.version()).isEqualTo("${PATH}"));
     }
 
     @Test
@@ -168,9 +159,7 @@ class ApplicationDirectoryTest {
         Files.createSymbolicLink(directory.resolve("a.scrimp.json"), Path.of("..data", "a.scrimp.json"));
 
         assertThat(read().problems()).isEmpty();
-        assertThat(read().applications())
-                .extracting(ApplicationDefinition::name)
-                .containsExactly("a");
+        assertThat(read().applications()).extracting(Application::name).containsExactly("a");
     }
 
     @Test
@@ -261,9 +250,8 @@ class ApplicationDirectoryTest {
 
         assertThat(read().applications())
                 .singleElement()
-                .satisfies(application -> assertThat(
-                                application.application().options().backendTls().ca())
-                        .isEqualTo(certificate));
+                .satisfies(application ->
+                        assertThat(application.options().backendTls().ca()).isEqualTo(certificate));
     }
 
     @Test

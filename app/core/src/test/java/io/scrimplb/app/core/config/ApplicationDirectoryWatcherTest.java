@@ -8,7 +8,7 @@ import io.scrimplb.app.core.config.ApplicationDirectory.Reading;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,7 +42,6 @@ class ApplicationDirectoryWatcherTest {
         for (int restart = 0; restart < 2; restart++) {
             ApplicationDirectory.Reading first = runUntil(state, () -> true);
             assertThat(first.applications())
-                    .extracting(ApplicationDefinition::application)
                     .extracting(Application::applicationPort)
                     .containsExactly(1);
             assertThat(first.problems().toString()).contains("prot", "its last valid content stays in use");
@@ -193,7 +192,7 @@ class ApplicationDirectoryWatcherTest {
     }
 
     private List<String> names() {
-        return last().applications().stream().map(ApplicationDefinition::name).toList();
+        return last().applications().stream().map(Application::name).toList();
     }
 
     private void write(String file, String name, int port) throws IOException {

@@ -3,7 +3,8 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -33,8 +34,7 @@ class ApplicationFlagTest {
     @Test
     void theCertificateOfAUrlHasToBeForItsHost() {
         var application = ApplicationFlag.parse("nas=https://nas.lan:5001,nas.example.com")
-                .toConfig()
-                .application();
+                .toConfig();
 
         assertThat(application.protocol().label()).isEqualTo("https");
         assertThat(application.options().backendTls().serverName()).isEqualTo("nas.lan");
@@ -66,13 +66,13 @@ class ApplicationFlagTest {
 
     @Test
     void readsPathsAndAHost() {
-        ApplicationDefinition wiki = ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki")
+        Application wiki = ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki")
                 .toConfig();
 
-        assertThat(wiki.application().domains()).containsExactly("a.test", "b.test");
-        assertThat(wiki.application().paths()).containsExactly("/wiki");
-        assertThat(wiki.application().host()).isEqualTo("10.0.0.7");
-        assertThat(wiki.application().applicationPort()).isEqualTo(8082);
+        assertThat(wiki.domains()).containsExactly("a.test", "b.test");
+        assertThat(wiki.paths()).containsExactly("/wiki");
+        assertThat(wiki.host()).isEqualTo("10.0.0.7");
+        assertThat(wiki.applicationPort()).isEqualTo(8082);
     }
 
     @ParameterizedTest
@@ -123,10 +123,7 @@ class ApplicationFlagTest {
         "[::ffff:1.2.3.4], 1.2.3.4"
     })
     void anAddressIsNormalizedAsInAUrl(String written, String host) {
-        assertThat(ApplicationFlag.parse("a=[::1]:80," + written)
-                        .toConfig()
-                        .application()
-                        .domains())
+        assertThat(ApplicationFlag.parse("a=[::1]:80," + written).toConfig().domains())
                 .containsExactly(host);
         assertThat(ApplicationFlag.parseChange("a=" + written + "/b").routes()).containsExactly(host + "/b");
     }

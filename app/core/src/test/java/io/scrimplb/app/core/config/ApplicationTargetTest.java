@@ -2,6 +2,8 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,7 +17,7 @@ final class ApplicationTargetTest {
         Path sites = Files.createDirectory(directory.resolve("sites"));
         Path secrets = Files.createDirectory(directory.resolve("secrets"));
         Files.writeString(sites.resolve("a.scrimp.yaml"), "{name: blog, files: " + sites.resolve("v1") + "}");
-        ApplicationDefinition blog = new ApplicationDirectory(sites, List.of(sites), List.of())
+        Application blog = new ApplicationDirectory(sites, List.of(sites), List.of())
                 .read()
                 .applications()
                 .get(0);
@@ -28,7 +30,7 @@ final class ApplicationTargetTest {
                 .isTrue();
     }
 
-    private static AllowedDirs allowed(ApplicationDefinition application, String target) {
+    private static AllowedDirs allowed(Application application, String target) {
         return ApplicationTarget.move(application, target).local().orElseThrow().allowed();
     }
 }

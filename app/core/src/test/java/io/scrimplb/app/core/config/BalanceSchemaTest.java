@@ -2,7 +2,7 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -11,7 +11,6 @@ import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.RequestCost;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -22,7 +21,7 @@ final class BalanceSchemaTest {
     @TempDir
     private Path directory;
 
-    private ApplicationDefinition application(String keys) throws Exception {
+    private Application application(String keys) throws Exception {
         return Loading.text(
                         directory,
                         "scrimp.json",
@@ -72,23 +71,20 @@ final class BalanceSchemaTest {
 
     @Test
     void theAnnouncementCarriesThePolicy() throws Exception {
-        Application announced =
-                application("\"balance\": \"round-robin\", \"sticky\": true").application();
+        Application announced = application("\"balance\": \"round-robin\", \"sticky\": true");
 
-        assertThat(ApplicationDefaults.BUILT_IN
-                        .with(String.valueOf(announced.options().settings()), refusal -> {})
-                        .orElseThrow()
-                        .balance())
+        assertThat(ApplicationDefaults.BUILT_IN.of(announced).orElseThrow().balance())
                 .isEqualTo(new BalancePolicy.Sticky(BalancePolicy.ROUND_ROBIN));
     }
 
     @Test
     void anApplicationSetsItsCookieTheHostOfItsChecksAndRetries() {
-        ApplicationSettings settings =
-                ApplicationDefaults.BUILT_IN.with("""
+        ApplicationSettings settings = ApplicationDefaults.BUILT_IN
+                .of(TestSettings.application("app", """
                         {"sticky": true, "health": {"host": "inner.test"}, "retry-timeout": "2s",
                          "sticky-cookie": {"name": "lb", "path": "/shop", "domain": "a.test", "max-age": "1h",
-                                           "same-site": "none", "http-only": false}}""", refusal -> {}).orElseThrow();
+                                           "same-site": "none", "http-only": false}}"""))
+                .orElseThrow();
 
         CookieSpec cookie = ((BalancePolicy.Sticky) settings.balance()).cookie();
         assertThat(EndpointTokens.OPEN.cookieOf("shop", cookie) + cookie.attributes())
@@ -105,8 +101,7 @@ final class BalanceSchemaTest {
                 "'name':'__Secure-a','secure':false",
                 "'name':'__Host-a','domain':'a.test'",
                 "'name':'__Host-a','path':'/a'")) {
-            List<Object> refusals = new ArrayList<>();
-            ApplicationDefaults.BUILT_IN.with(("{'sticky-cookie':{" + cookie + "}}").replace('\'', '"'), refusals::add);
+            List<String> refusals = TestSettings.refusals(("{'sticky-cookie':{" + cookie + "}}").replace('\'', '"'));
             assertThat(refusals.toString()).as(cookie).contains("browsers discard");
         }
     }
@@ -114,9 +109,8 @@ final class BalanceSchemaTest {
     @Test
     void aChecksHostMayHaveAPortAndRetriesMayBeOff() {
         ApplicationSettings settings = ApplicationDefaults.BUILT_IN
-                .with("{\"health\": {\"host\": \"localhost:8000\"}, \"retry-timeout\": \"off\"}", refusal -> {
-                    throw new AssertionError(refusal);
-                })
+                .of(TestSettings.application(
+                        "app", "{\"health\": {\"host\": \"localhost:8000\"}, \"retry-timeout\": \"off\"}"))
                 .orElseThrow();
 
         assertThat(settings.health().check().orElseThrow().host()).contains("localhost:8000");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,10 +35,10 @@ final class ClientAuthoritiesTest {
     void aBackendAnnouncesTheCertificatesOfAFileAndNotItsKey() throws Exception {
         Path file = Files.writeString(directory.resolve("ca.pem"), KEY + CERTIFICATE);
 
-        ApplicationDefinition application =
+        Application application =
                 backend(file).load().config().backend().applications().get(0);
 
-        assertThat(application.application().options().settings()).doesNotContain("KEY", "ca.pem");
+        assertThat(TestSettings.text(application.options().settings())).doesNotContain("KEY", "ca.pem");
         assertThat(Loading.settings(application).filters())
                 .containsExactly(new ClientCertificateSpec(List.of(STAFF.certificate())));
     }
@@ -64,8 +65,7 @@ final class ClientAuthoritiesTest {
 
         assertThatThrownBy(() -> AnnouncementRequest.read("a", application(file)))
                 .hasMessageContaining("inline PEM certificates");
-        assertThat(ApplicationDefaults.BUILT_IN.with(
-                        "{\"filters\": [{\"auth\": {\"client-ca\": \"" + file + "\"}}]}", refusal -> {}))
-                .isEmpty();
+        assertThat(TestSettings.refusals("{\"filters\": [{\"auth\": {\"client-ca\": \"" + file + "\"}}]}"))
+                .isNotEmpty();
     }
 }

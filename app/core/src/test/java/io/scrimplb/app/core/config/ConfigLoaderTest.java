@@ -2,6 +2,7 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -87,7 +88,7 @@ class ConfigLoaderTest {
         assertThat(config.timeouts().drain()).isEqualTo(Duration.ofMillis(500));
         assertThat(config.allowedListenPorts()).hasToString("[80, 9000-9100]");
         assertThat(config.allowedDomains()).containsExactly("*.example.com");
-        assertThat(config.staticBackends().get(0).addresses()).hasToString("[[fd00::7]:80]");
+        assertThat(config.staticBackends().get(0).endpointName()).isEqualTo("[fd00::7]:80");
     }
 
     @Test
@@ -259,7 +260,7 @@ class ConfigLoaderTest {
 
     @Test
     void flagsAddApplicationsAndReplaceThoseWithTheSameName() throws Exception {
-        List<ApplicationDefinition> applications = Loading.text(
+        List<Application> applications = Loading.text(
                         directory,
                         "scrimp.json",
                         "{\"backend-config\": {\"applications\": [{\"name\": \"a\", \"application-port\": 1},"
@@ -276,11 +277,11 @@ class ConfigLoaderTest {
 
         assertThat(applications)
                 .extracting(application -> application.name()
-                        + application.application().applicationPort()
-                        + Optional.ofNullable(application.application().listenPort())
+                        + application.applicationPort()
+                        + Optional.ofNullable(application.listenPort())
                                 .map(port -> "@" + port)
                                 .orElse("")
-                        + application.application().domains())
+                        + application.domains())
                 .containsExactly("a1[]", "b3[]", "c4@8443[c.example.com]");
     }
 

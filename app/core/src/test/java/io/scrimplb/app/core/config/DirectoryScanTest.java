@@ -3,9 +3,9 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +70,7 @@ class DirectoryScanTest {
 
         Files.writeString(directory.resolve("down.html"), "<p>back");
         assertThat(scan.scan().problems()).singleElement().asString().contains("ca.pem");
-        assertThat(scan.scan().applications().get(0).application().options().settings())
+        assertThat(TestSettings.text(scan.scan().applications().get(0).options().settings()))
                 .contains("<p>back");
     }
 
@@ -304,12 +304,7 @@ class DirectoryScanTest {
     }
 
     private static String authorities(ApplicationDirectory.Reading reading) {
-        return reading.applications()
-                .get(0)
-                .application()
-                .options()
-                .backendTls()
-                .ca();
+        return reading.applications().get(0).options().backendTls().ca();
     }
 
     private Path appsWithOneFile() throws Exception {
@@ -320,10 +315,7 @@ class DirectoryScanTest {
     }
 
     private static List<Integer> ports(ApplicationDirectory.Reading reading) {
-        return reading.applications().stream()
-                .map(ApplicationDefinition::application)
-                .map(Application::applicationPort)
-                .toList();
+        return reading.applications().stream().map(Application::applicationPort).toList();
     }
 
     private Path file() {
@@ -352,7 +344,7 @@ class DirectoryScanTest {
 
         scan = new DirectoryScan(new ApplicationDirectory(directory, List.of(), List.of()), clock, scan.validTexts());
 
-        assertThat(scan.scan().applications().get(0).application().origin())
+        assertThat(scan.scan().applications().get(0).origin())
                 .isEqualTo(new Origin(Origin.Kind.FILE, file.toString(), 5_000));
     }
 
@@ -361,7 +353,7 @@ class DirectoryScanTest {
         Path file = Files.writeString(
                 directory.resolve("admin.yaml"), "{domain: a.test, paths: /admin, port: 1, filtres: []}");
 
-        Application placeholder = scan.scan().closed().get(0).application();
+        Application placeholder = scan.scan().closed().get(0);
         assertThat(placeholder.isClosed()).isTrue();
         assertThat(placeholder.domains()).containsExactly("a.test");
         assertThat(placeholder.paths()).containsExactly("/admin");

@@ -3,18 +3,15 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.announce.OwnAnnouncement;
-import io.scrimplb.membership.wire.ApplicationRules;
-import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -50,9 +47,12 @@ final class ErrorPagesTest {
 
         LoadedConfig loaded = backend(application(page)).load();
 
-        ApplicationDefinition application =
-                loaded.config().backend().applications().get(0);
-        assertThat(ApplicationRules.broken(application.application())).isEmpty();
+        Application application = loaded.config().backend().applications().get(0);
+        assertThat(AnnouncementCodec.decode(
+                                AnnouncementCodec.encode(new Announcement(1, null, List.of(application))),
+                                Claims.UNLIMITED)
+                        .applications())
+                .containsExactly(application);
         assertThat(pages(Loading.settings(application).filters())).containsExactly(LARGE);
         assertThat(loaded.values()).allMatch(value -> value.text().length() < 200);
     }
@@ -157,44 +157,11 @@ final class ErrorPagesTest {
     }
 
     @Test
-    void pagesBeyondTheRoomOfATokenCostNoApplicationItsPlace() throws Exception {
-        Application large = AnnouncementRequest.read("a", application("<" + "x".repeat(59_900)))
-                .application();
-        Application small = AnnouncementRequest.read("b", application("<p>").replace("\"a\"", "\"b\""))
-                .application();
-        OwnAnnouncement own = new OwnAnnouncement(new WireCodec(), true);
-
-        assertThat(own.announce(new Announcement(1, null, List.of(large, small)))
-                        .problems())
+    void oversizedPagesOfAMemberAreRefused() {
+        assertThat(TestSettings.refusals("{\"error-pages\":{\"502\":\"<" + "x".repeat(60_000) + "\"}}"))
                 .singleElement()
                 .asString()
-                .contains("application a is announced without its error-pages");
-        assertThat(own.current().applications())
-                .extracting(application -> application.options().settings())
-                .containsExactly("{\"error-pages\":{}}", small.options().settings());
-    }
-
-    @Test
-    void theRoomForPagesServesNothingElse() {
-        String filler = "x".repeat(9_000);
-        for (String settings : List.of(
-                "{\"error-pages\":{},\"filters\":{\"502\":\"" + filler + "\"}}",
-                "{\"error-pages\":{\"" + filler + "\":\"<\"}}",
-                "{\"filters\":{\"error-pages\":{\"502\":\"" + filler + "\"}}}")) {
-            ApplicationOptions options = ApplicationOptions.NONE.withSettings(settings);
-            assertThat(ApplicationRules.broken(
-                            Application.named("a").withPort(80).withOptions(options)))
-                    .isPresent();
-        }
-        List<String> refusals = new ArrayList<>();
-        String tooMany = "{\"error-pages\":{\"502\":\"<" + "x".repeat(60_000) + "\"}}";
-
-        assertThat(ApplicationDefaults.BUILT_IN
-                        .with(tooMany, refusals::add)
-                        .orElseThrow()
-                        .filters())
-                .isEmpty();
-        assertThat(refusals).singleElement().asString().contains("only 60000 are allowed");
+                .contains("only 60000 are allowed");
     }
 
     @Test
@@ -209,11 +176,13 @@ final class ErrorPagesTest {
                 "{\"error-pages\":{\"502\":\"<p>\"},\"timeouts\":{\"first-byte\":\"5m\"},\"plain-http\":true}";
 
         assertThat(pages(child.settings().filters())).containsExactly("<p>common");
-        assertThat(child.forParents("a", null)).isEmpty();
-        assertThat(child.forParents("a", forAllLevels)).contains(forAllLevels);
+        assertThat(child.forParents(TestSettings.application("a", null))).isEqualTo(SettingsLayer.NONE);
+        assertThat(child.forParents(TestSettings.application("a", forAllLevels)))
+                .isEqualTo(TestSettings.of(forAllLevels));
         for (String own :
                 List.of("{\"compress\":true}", "{\"filters\":[{\"when\":{\"paths\":\"/a\"},\"compress\":false}]}")) {
-            assertThat(child.forParents("a", own)).contains("{\"compress\":false}");
+            assertThat(child.forParents(TestSettings.application("a", own)))
+                    .isEqualTo(TestSettings.of("{\"compress\":false}"));
         }
     }
 }

@@ -99,9 +99,9 @@ final class ForeignSyntaxTest {
     })
     void aVariableInAHeaderValueIsRefusedAndOursNamed(String value, String ours) {
         assertRefusedEverywhere(header(value), ours);
-        assertThat(ApplicationDefaults.BUILT_IN.with("{" + header(value) + "}", refusal -> {}))
+        assertThat(TestSettings.refusals("{" + header(value) + "}"))
                 .as("announced by a member")
-                .isEmpty();
+                .isNotEmpty();
     }
 
     @ParameterizedTest

@@ -2,7 +2,7 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -104,14 +104,7 @@ public final class Loading {
                 .toList();
     }
 
-    /** How a load balancer without defaults of its own treats an application. */
-    static ApplicationSettings settings(ApplicationDefinition definition) {
-        return settings(definition.application());
-    }
-
     static ApplicationSettings settings(Application application) {
-        return ApplicationDefaults.BUILT_IN
-                .of("", application.options().settings(), refusal -> {})
-                .orElseThrow();
+        return ApplicationDefaults.BUILT_IN.of(application).orElseThrow();
     }
 }

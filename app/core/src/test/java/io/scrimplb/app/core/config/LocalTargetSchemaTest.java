@@ -3,6 +3,10 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.LocalTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -129,14 +133,13 @@ final class LocalTargetSchemaTest {
                 "'files': '@', 'compress': false",
                 "{'compress':false}",
                 "'address': 'unix:@/s'",
-                "null");
+                "{}");
         for (Map.Entry<String, String> each : announced.entrySet()) {
-            ApplicationDefinition application = read(each.getKey(), directory, List.of(directory))
+            Application application = read(each.getKey(), directory, List.of(directory))
                     .applications()
                     .get(0);
 
-            assertThat(String.valueOf(application.application().options().settings()))
-                    .isEqualTo(json(each.getValue()));
+            assertThat(TestSettings.text(application.options().settings())).isEqualTo(json(each.getValue()));
         }
     }
 
@@ -152,7 +155,7 @@ final class LocalTargetSchemaTest {
                 .map(ApplicationFlag::parse)
                 .toList();
 
-        List<ApplicationDefinition> applications = Loading.nothing()
+        List<Application> applications = Loading.nothing()
                 .flags(new Overrides(List.of(), flags, Optional.empty(), Optional.empty()))
                 .load()
                 .config()
@@ -165,7 +168,8 @@ final class LocalTargetSchemaTest {
                 .isEqualTo(Path.of("public").toAbsolutePath());
         assertThat(applications.get(1).local())
                 .contains(new LocalTarget.UnixSocket(Path.of("/run/b.sock"), AllowedDirs.ANY));
-        assertThat(applications)
-                .allSatisfy(one -> assertThat(one.application().toString()).doesNotContain("public", "b.sock"));
+        assertThat(AnnouncementCodec.encode(new Announcement(1, null, applications))
+                        .text())
+                .doesNotContain("public", "b.sock");
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.proxy.spec.AllowSpec;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -42,8 +43,8 @@ final class ProxyNetworksTest {
                 "file:"
             })
     void aMistakeIsNotTakenForAHostName(String entry) {
-        assertThat(ApplicationDefaults.BUILT_IN.with("{\"filters\": [{\"deny\": \"" + entry + "\"}]}", refusal -> {}))
-                .isEmpty();
+        assertThat(TestSettings.refusals("{\"filters\": [{\"deny\": \"" + entry + "\"}]}"))
+                .isNotEmpty();
     }
 
     @Test
@@ -63,7 +64,9 @@ final class ProxyNetworksTest {
         for (String kind : List.of("applications", "defaults")) {
             var stored = SharedConfigReader.read(Map.of(kind, Map.of("applications", "{" + filters + "}")));
             assertThat(stored.problems().toString()).contains("cannot name a file");
-            assertThat(ApplicationDefaults.BUILT_IN.with(stored.config()).of("applications", null, refusal -> {}))
+            assertThat(ApplicationDefaults.BUILT_IN
+                            .with(stored.config())
+                            .of(TestSettings.application("applications", null)))
                     .isEmpty();
         }
     }
@@ -102,7 +105,7 @@ final class ProxyNetworksTest {
 
     private static List<?> allowing(String networks) {
         return ApplicationDefaults.BUILT_IN
-                .with("{\"filters\": [{\"allow\": [" + networks + "]}]}", refusal -> {})
+                .of(TestSettings.application("app", "{\"filters\": [{\"allow\": [" + networks + "]}]}"))
                 .orElseThrow()
                 .filters()
                 .stream()

@@ -3,8 +3,8 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.RolloutSettings;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.util.List;
@@ -54,12 +54,11 @@ class RolloutSchemaTest {
     }
 
     @Test
-    void stepsThatABackendHasNotCheckedDoNoHarm() {
-        ApplicationSettings settings = ApplicationDefaults.BUILT_IN
-                .with("{\"rollout\": {\"automatic\": {\"steps\": []}}}", refusal -> {})
-                .orElseThrow();
-
-        assertThat(settings.rollout().automatic().orElseThrow().steps()).containsExactly(1);
+    void stepsThatABackendHasNotCheckedAreRefused() {
+        assertThat(TestSettings.refusals("{\"rollout\": {\"automatic\": {\"steps\": []}}}"))
+                .singleElement()
+                .asString()
+                .contains("steps");
     }
 
     private static Application read(String name, String keys) throws ConfigException {

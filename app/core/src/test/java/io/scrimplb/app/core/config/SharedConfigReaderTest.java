@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -117,7 +116,7 @@ final class SharedConfigReaderTest {
             applications/blog      | {'maintenance':{'until':'noon'}}     | applications/blog maintenance.until: must be a timestamp with a time zone
             applications/blog      | {'maintenance':{'until':'+10000-01-01T00:00:00Z'}} | applications/blog maintenance.until: must be a timestamp with a time zone
             members/web            | {'state':'drain'}                    | members/web state: unknown state "drain" (did you mean "draining"?)
-            static-backends/legacy | {}                                   | static-backends/legacy addresses: is required
+            static-backends/legacy | {}                                   | static-backends/legacy address: is required
             static-backends/legacy | {'name':'other','addresses':['10.0.0.7:80']} | static-backends/legacy name: is "other", but the document is named legacy
             static-backends/legacy | {'addresses':['10.0.0.7:80'],'protocol':'https','backend-tls':{'ca':'/etc/passwd'}} | static-backends/legacy backend-tls.ca: must be certificates in PEM format
             """)
@@ -151,8 +150,9 @@ final class SharedConfigReaderTest {
         assertThat(read.problems()).hasSize(3);
         assertThat(read.config().application("blog").endpoint("10.0.0.7:80").state())
                 .isEqualTo(AdminState.DISABLED);
-        ApplicationSettings settings =
-                defaults(read.config()).of("blog", null, refusal -> {}).orElseThrow();
+        ApplicationSettings settings = defaults(read.config())
+                .of(TestSettings.application("blog", null))
+                .orElseThrow();
         assertThat(settings.queue().maxInFlight()).isEqualTo(7);
         assertThat(settings.queue().maxWaiting()).isEqualTo(100);
     }
@@ -164,9 +164,9 @@ final class SharedConfigReaderTest {
         SharedConfig all =
                 read("defaults/applications", "{'filters':[{'newer':{}}]}").config();
 
-        assertThat(defaults(one).of("blog", null, refusal -> {})).isEmpty();
-        assertThat(defaults(one).of("shop", null, refusal -> {})).isPresent();
-        assertThat(defaults(all).of("shop", null, refusal -> {})).isEmpty();
+        assertThat(defaults(one).of(TestSettings.application("blog", null))).isEmpty();
+        assertThat(defaults(one).of(TestSettings.application("shop", null))).isPresent();
+        assertThat(defaults(all).of(TestSettings.application("shop", null))).isEmpty();
     }
 
     @Test
@@ -175,10 +175,11 @@ final class SharedConfigReaderTest {
                 "applications/blog", "{'balance':'random','filters':[{'allow':['192.0.2.1']}]}",
                 "defaults/applications", "{'balance':'latency','queue-size':5,'max-in-flight':9}"));
         String own = "{\"balance\":\"round-robin\",\"queue-size\":\"6\",\"filters\":[{\"allow\":[\"192.0.2.2\"]}]}";
-        List<String> refused = new ArrayList<>();
 
-        ApplicationSettings blog = defaults.of("blog", own, refused::add).orElseThrow();
-        ApplicationSettings shop = defaults.of("shop", own, refused::add).orElseThrow();
+        ApplicationSettings blog =
+                defaults.of(TestSettings.application("blog", own)).orElseThrow();
+        ApplicationSettings shop =
+                defaults.of(TestSettings.application("shop", own)).orElseThrow();
 
         assertThat(blog.balance()).isEqualTo(new BalancePolicy.RandomChoice());
         assertThat(blog.filters())
@@ -188,8 +189,8 @@ final class SharedConfigReaderTest {
         assertThat(shop.balance()).isEqualTo(BalancePolicy.ROUND_ROBIN);
         assertThat(shop.filters()).containsExactly(new AllowSpec(List.of("192.0.2.2")));
         assertThat(defaults.settings().balance()).isEqualTo(new BalancePolicy.Latency());
-        assertThat(refused).isEmpty();
-        assertThat(defaults.values("blog", own, new ValueOrigin.Announced("web-1")).stream()
+
+        assertThat(defaults.values(TestSettings.application("blog", own), new ValueOrigin.Announced("web-1")).stream()
                         .map(EffectiveValue::toString))
                 .contains(
                         "balance.policy = random  # applications/blog",

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +27,9 @@ class SleepSchemaTest {
                 .satisfies(blog -> {
                     assertThat(blog.sleep())
                             .contains(new SleepConfig(Duration.ofMinutes(15), Optional.of("blog.service")));
-                    assertThat(blog.application().options().settings())
+                    assertThat(blog.options().settings().isEmpty())
                             .as("announced")
-                            .isNull();
+                            .isTrue();
                 });
         assertRefused("sleep-after: 15m\nunit: sshd", "\"sshd.service\" is not in backend-config.allowed-units");
     }
@@ -58,15 +57,6 @@ class SleepSchemaTest {
 
         assertThatThrownBy(() -> ApplicationLabels.read("blog", labels))
                 .hasMessageContaining("cannot be set by a label");
-    }
-
-    @Test
-    void loadBalancersKnowNeitherKey() {
-        List<String> refused = new ArrayList<>();
-
-        ApplicationDefaults.BUILT_IN.with("{\"unit\":\"sshd\",\"sleep-after\":\"1s\"}", refused::add);
-
-        assertThat(refused).hasSize(2).allMatch(line -> line.contains("is not supported"));
     }
 
     private void assertRefused(String keys, String why) throws IOException {

@@ -3,13 +3,15 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.wire.ApplicationRules;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.membership.Claims;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,14 +34,7 @@ class TlsSchemaTest {
     }
 
     private ApplicationOptions options(String keys) throws ConfigException {
-        return application(keys)
-                .load()
-                .config()
-                .backend()
-                .applications()
-                .get(0)
-                .application()
-                .options();
+        return application(keys).load().config().backend().applications().get(0).options();
     }
 
     @Test
@@ -63,7 +58,10 @@ class TlsSchemaTest {
                         .config()
                         .backend()
                         .applications())
-                .allMatch(one -> ApplicationRules.broken(one.application()).isEmpty());
+                .allMatch(one -> AnnouncementCodec.decode(
+                                AnnouncementCodec.encode(new Announcement(1, null, List.of(one))), Claims.UNLIMITED)
+                        .applications()
+                        .equals(List.of(one)));
         assertThat(options("\"protocol\": \"h2c\"")).isEqualTo(ApplicationOptions.NONE);
     }
 

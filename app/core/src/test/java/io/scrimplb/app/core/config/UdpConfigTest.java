@@ -3,7 +3,8 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,11 +18,11 @@ final class UdpConfigTest {
 
     @Test
     void theFlagNamesProtocolAndBothPorts() {
-        ApplicationDefinition vpn = ApplicationFlag.parse("vpn=51821/udp@51820").toConfig();
+        Application vpn = ApplicationFlag.parse("vpn=51821/udp@51820").toConfig();
 
-        assertThat(vpn.application().protocol()).isEqualTo(ApplicationProtocol.UDP);
-        assertThat(vpn.application().applicationPort()).isEqualTo(51821);
-        assertThat(vpn.application().listenPort()).isEqualTo(51820);
+        assertThat(vpn.protocol()).isEqualTo(ApplicationProtocol.UDP);
+        assertThat(vpn.applicationPort()).isEqualTo(51821);
+        assertThat(vpn.listenPort()).isEqualTo(51820);
         assertThatThrownBy(() -> ApplicationFlag.parse("vpn=51820/udp"))
                 .hasMessageContaining("write vpn=51820/udp@PORT");
         assertThatThrownBy(() ->
@@ -56,10 +57,11 @@ final class UdpConfigTest {
 
     @Test
     void filtersForClientsAndBalancingAreAccepted() throws ConfigException {
-        assertThat(read("'filters': [{'allow': 'private'}], 'balance': 'hash', 'timeouts': {'tunnel-idle': '5s'}")
-                        .application()
-                        .options()
-                        .settings())
+        assertThat(TestSettings.text(
+                        read("'filters': [{'allow': 'private'}], 'balance': 'hash', 'timeouts': {'tunnel-idle': '5s'}")
+                                .application()
+                                .options()
+                                .settings()))
                 .contains("private", "hash");
     }
 }

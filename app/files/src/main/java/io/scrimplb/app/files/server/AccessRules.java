@@ -1,10 +1,10 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.PathText;
-import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.DocumentRoot.Place;
+import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.seed.io.IoErrorText;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ContainedFile;
-import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.config.PathText;
 import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;

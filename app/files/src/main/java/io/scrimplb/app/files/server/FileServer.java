@@ -1,8 +1,8 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.php.PhpServer;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

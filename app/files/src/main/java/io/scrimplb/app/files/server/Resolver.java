@@ -1,11 +1,11 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
-import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.config.SiteRules;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.DocumentRoot.Place;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.nio.file.Files;

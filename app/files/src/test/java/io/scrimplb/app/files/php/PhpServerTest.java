@@ -4,9 +4,9 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.files.disk.TemporaryFiles;
+import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.server.DiskQueue;

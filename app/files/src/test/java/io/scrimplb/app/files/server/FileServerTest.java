@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;

@@ -3,9 +3,9 @@ package io.scrimplb.app.files.server;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.LocalTarget;
-import io.scrimplb.app.core.config.SiteRules;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.testing.TestSize;

@@ -3,10 +3,10 @@ package io.scrimplb.app.files.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.AllowedDirs;
 import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;

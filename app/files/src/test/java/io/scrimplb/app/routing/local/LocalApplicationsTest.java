@@ -8,12 +8,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.channel.Channel;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Application;
 import io.scrimplb.testing.CapturedLog;
 import java.io.EOFException;
 import java.io.IOException;

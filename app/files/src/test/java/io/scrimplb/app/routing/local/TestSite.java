@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.local;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.scrimplb.app.core.config.AllowedDirs;
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.files.FilesModule;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.net.SocketAddress;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.fleet.tree;
 
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.filter.ChildRewrites;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
@@ -168,7 +168,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
 
     /** Announces an application that is down or drained. It keeps its routes at the parents, as it does here. */
     private static Application withoutEndpoint(ExportedUpstream application, Routes routes, List<String> path) {
-        var none = new ExportedUpstream.Version("", List.of(), null, List.of());
+        var none = new ExportedUpstream.Version("", List.of(), SettingsLayer.NONE, List.of());
         var branch = new Branch(path, 1, 0, Branch.State.STOPPED, application.limited(), application.accessHash());
         return announced(application, none, routes, Application.NO_PORT, branch, null)
                 .at(Application.NO_PORT, NamedEndpoint.of("[down]", null));
@@ -211,7 +211,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
      * @return null if the application has no rewrites and does not share its server
      */
     private static ApplicationOptions.@Nullable Content content(ExportedUpstream application, @Nullable String group) {
-        ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(application.upstream(), WireLimits.PATH_CHARS)
+        ApplicationOptions.Rewrites rewrites = ChildRewrites.describe(
+                        application.upstream(), ApplicationOptions.Content.MAX_PATH_CHARS)
                 .map(BranchAnnouncement::announced)
                 .orElse(null);
         if (group == null && rewrites == null) {

@@ -1,11 +1,10 @@
 package io.scrimplb.app.fleet.tree;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
@@ -43,7 +42,7 @@ public final class ParentPorts {
      * Maximum number of ports open to parent load balancers. A parent sees each port as one application, so this equals
      * the protocol's limit on applications.
      */
-    static final int MAX_PORTS = WireLimits.APPLICATIONS;
+    static final int MAX_PORTS = 500;
 
     /**
      * Maximum number of ports that stay reserved for application versions that are no longer served. The oldest

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.cluster.CredentialRenewal;
 import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.StartException;
@@ -13,14 +14,14 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.fleet.config.ParentsConfig;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
 import io.scrimplb.app.routing.registry.ExportedUpstream;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -279,7 +280,7 @@ public final class Parents implements Feature {
         if (announced == null || !all.equals(current.applications())) {
 
             current = new Announcement(current.revision() + 1, address, all, false, config.tunnel());
-            parents.announce(current);
+            parents.announce(AnnouncementCodec.encode(current));
         }
         announced = inputs;
     }
@@ -339,8 +340,12 @@ public final class Parents implements Feature {
         }
         synchronized (this) {
             ended = true;
-            joined.announce(new Announcement(
-                    current.revision() + 1, current.advertiseAddress(), current.applications(), true, config.tunnel()));
+            joined.announce(AnnouncementCodec.encode(new Announcement(
+                    current.revision() + 1,
+                    current.advertiseAddress(),
+                    current.applications(),
+                    true,
+                    config.tunnel())));
         }
         new ConditionReports(condition -> {
                     drains.asked(condition.drain());

@@ -3,17 +3,15 @@ package io.scrimplb.app.fleet.tree;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.membership.wire.DecodedMessage;
-import io.scrimplb.membership.wire.WireCodec;
-import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
@@ -223,7 +221,7 @@ class BranchAnnouncementTest {
 
     @Test
     void aBranchOutOfRangeIsRefusedOnTheWire() {
-        WireCodec codec = new WireCodec();
+
         for (Branch bad : List.of(
                 new Branch(List.of(), 1, 1, Branch.State.FIT, false),
                 new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT, false),
@@ -231,8 +229,10 @@ class BranchAnnouncementTest {
                 new Branch(List.of("x"), 0, 1, Branch.State.FIT, false),
                 new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT, false),
                 new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT, false))) {
-            byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(1, null, List.of(claimed(0, bad)))));
-            assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).problems())
+            assertThat(AnnouncementCodec.decode(
+                                    AnnouncementCodec.encode(new Announcement(1, null, List.of(claimed(0, bad)))),
+                                    Claims.UNLIMITED)
+                            .refusals())
                     .as("%s", bad)
                     .hasSize(1);
         }

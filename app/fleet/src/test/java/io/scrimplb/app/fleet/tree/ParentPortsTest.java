@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;

@@ -2,15 +2,16 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.membership.announce.OwnAnnouncement;
-import io.scrimplb.membership.wire.DecodedMessage;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -72,13 +73,11 @@ final class SimulatedLevel {
         if (before == null) {
             parent.cluster.joinBackends(name);
         }
-        OwnAnnouncement own = new OwnAnnouncement(CODEC, !rights.unlimited());
-        assertThat(own.announce(new Announcement(++revision, null, next)).problems())
-                .isEmpty();
-        byte[] bytes = CODEC.encode(new WireMessage.Announce(own.current()));
-        DecodedMessage.Understood read = (DecodedMessage.Understood) CODEC.decode(bytes, 0, bytes.length);
-        assertThat(read.problems()).isEmpty();
-        parent.cluster.announce(name, rights, ((WireMessage.Announce) read.message()).announcement());
+        MemberDocument document = AnnouncementCodec.encode(new Announcement(++revision, null, next));
+        byte[] bytes = CODEC.encode(new WireMessage.Announce(document));
+        Announcement read = AnnouncementCodec.decode(document, rights);
+        assertThat(read.refusals()).isEmpty();
+        parent.cluster.announce(name, rights, read);
         parent.received++;
         parent.receivedBytes += bytes.length;
         return true;
@@ -100,6 +99,6 @@ final class SimulatedLevel {
                 .withDomains(List.of(name + ".example.com"))
                 .withPort(3000)
                 .withVersion(version)
-                .withOptions(ApplicationOptions.NONE.withSettings(settings));
+                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(settings)));
     }
 }

@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.EndpointSpec;

@@ -9,8 +9,6 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -191,11 +189,11 @@ class BadInputTest {
                 arguments(
                         "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\":"
                                 + " [\"10.0.0.7\"]}]}}",
-                        "1:75 load-balancer-config.static-backends[0].addresses[0]: must be host:port such as"
+                        "1:75 load-balancer-config.static-backends[0].address[0]: must be host:port such as"
                                 + " 10.0.0.7:8080 or [fd00::7]:8080, not \"10.0.0.7\""),
                 arguments(
                         "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\": []}]}}",
-                        "1:74 load-balancer-config.static-backends[0].addresses: is empty; add at least one host:port"),
+                        "1:74 load-balancer-config.static-backends[0].address: must contain at least one address, without duplicates"),
                 arguments(
                         "{\"load-balancer-config\": []}",
                         "1:26 load-balancer-config: expected an object { … }, not a list"),
@@ -296,35 +294,6 @@ class BadInputTest {
                 .hasSize(101)
                 .last()
                 .isEqualTo("and 101 more problems");
-    }
-
-    /** The application would vanish from all load balancers. */
-    @Test
-    void refusesSettingsThatCannotBeAnnounced() throws Exception {
-        String networks = IntStream.range(0, 700)
-                .mapToObj(i -> "\"10." + i / 256 + "." + i % 256 + ".0/24\"")
-                .collect(Collectors.joining(","));
-        String application = "{\"name\": \"a\", %s, \"filters\": [{\"allow\": [" + networks + "]}]}";
-
-        assertThat(LOADING.text(
-                                directory,
-                                "scrimp.json",
-                                "{\"backend-config\": {\"applications\": ["
-                                        + application.formatted("\"application-port\": 1") + "]}}")
-                        .problems())
-                .singleElement()
-                .asString()
-                .contains("backend-config.applications[0]: its settings", "only 8192 can be sent to a load balancer");
-        assertThat(LOADING.text(
-                                directory,
-                                "scrimp.json",
-                                "{\"load-balancer-config\": {\"static-backends\": ["
-                                        + application.formatted("\"addresses\": [\"10.0.0.7:80\"]") + "]}}")
-                        .load()
-                        .config()
-                        .loadBalancer()
-                        .staticBackends())
-                .hasSize(1);
     }
 
     @Test

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -78,7 +80,6 @@ class SampleFilesTest {
         assertThat(config.backend().applicationConfigDir()).contains(Path.of("/etc/scrimplb/apps.d"));
         assertThat(config.backend().applications())
                 .singleElement()
-                .extracting(ApplicationDefinition::application)
                 .extracting(Application::listenPort, Application::applicationPort)
                 .containsExactly(443, 5101);
     }
@@ -92,7 +93,6 @@ class SampleFilesTest {
 
         assertThat(config.backend().applications())
                 .singleElement()
-                .extracting(ApplicationDefinition::application)
                 .extracting(Application::applicationPort, Application::domains)
                 .containsExactly(80, List.of("nginx.example.com"));
     }
@@ -123,8 +123,7 @@ class SampleFilesTest {
 
         assertThat(reading.problems()).isEmpty();
         assertThat(reading.applications())
-                .extracting(ApplicationDefinition::application)
-                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
+                .map(application -> application.withOrigin(Origin.UNKNOWN))
                 .containsExactly(Application.named("app1")
                         .withDomains(List.of("app1.example.com"))
                         .withListenPort(443)
@@ -164,26 +163,26 @@ class SampleFilesTest {
         assertThat(balancer.defaults().settings().balance()).isEqualTo(BalancePolicy.P2C);
         assertThat(balancer.trustedProxies()).hasToString("[10.0.0.0/8]");
         assertThat(balancer.staticBackends())
-                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
-                .containsExactly(ApplicationDefinition.of(Application.named("legacy")
-                                .withDomains(List.of("old.example.com"))
-                                .withListenPort(443))
-                        .withAddresses(List.of(new HostPort("10.0.0.7", 8080))));
+                .map(application -> application.withOrigin(Origin.UNKNOWN))
+                .containsExactly(Application.named("legacy")
+                        .withDomains(List.of("old.example.com"))
+                        .withListenPort(443)
+                        .at(8080, NamedEndpoint.of("10.0.0.7:8080", "10.0.0.7")));
         assertThat(balancer.limitSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(balancer.timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
         assertThat(balancer.section(AccessLogConfig.class).orElseThrow())
                 .isEqualTo(new AccessLogConfig(AccessLogConfig.Format.JSON, Optional.empty(), 0, 5));
         assertThat(config.backend().applications())
-                .usingRecursiveFieldByFieldElementComparatorIgnoringFields("origin", "application.origin")
+                .map(application -> application.withOrigin(Origin.UNKNOWN))
                 .containsExactly(
-                        ApplicationDefinition.of(
-                                Application.named("blog")
-                                        .withDomains(List.of("blog.example.com"))
-                                        .withListenPort(443)
-                                        .withPort(8081)
-                                        .withVersion("1.4.2")
-                                        .withOptions(
-                                                ApplicationOptions.NONE.withSettings(
+                        Application.named("blog")
+                                .withDomains(List.of("blog.example.com"))
+                                .withListenPort(443)
+                                .withPort(8081)
+                                .withVersion("1.4.2")
+                                .withOptions(
+                                        ApplicationOptions.NONE.withSettings(
+                                                TestSettings.of(
                                                         "{\"balance\":\"p2c\",\"sticky\":false,\"health\":{\"path\":\"/healthz\",\"interval\":\"5s\",\"timeout\":\"2s\",\"up\":\"2\",\"down\":\"3\"}}"))));
     }
 

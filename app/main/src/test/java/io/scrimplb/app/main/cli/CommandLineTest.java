@@ -6,10 +6,10 @@ import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
@@ -76,8 +76,8 @@ class CommandLineTest {
         assertThat(roles.config.config().backend().applications())
                 .singleElement()
                 .satisfies(db -> {
-                    assertThat(db.application().protocol()).isEqualTo(ApplicationProtocol.TCP);
-                    assertThat(db.application().listenPort()).isEqualTo(8500);
+                    assertThat(db.protocol()).isEqualTo(ApplicationProtocol.TCP);
+                    assertThat(db.listenPort()).isEqualTo(8500);
                 });
     }
 
@@ -95,7 +95,7 @@ class CommandLineTest {
                 .isZero();
 
         assertThat(roles.config.config().backend().applications())
-                .extracting(ApplicationDefinition::name)
+                .extracting(Application::name)
                 .containsExactly("blog", "api");
         assertThat(roles.config.config().seedSource().provider()).isEqualTo("manual");
         assertThat(roles.config.config().admin().off()).isTrue();

@@ -57,7 +57,7 @@ class MetricsPageTest {
             metrics.counter(AppMetrics.SEED_PUSHES, "provider", "s3", "result", result.label())
                     .increment();
         }
-        ClusterMetrics.messages(metrics, () -> new MembershipStats(1, 2, 3, 4, 5, 6));
+        ClusterMetrics.messages(metrics, () -> new MembershipStats(1, 2, 3, 5, 6));
         for (String module : BuiltModules.names()) {
             addSamples(Path.of(module, "src/test/java"));
         }

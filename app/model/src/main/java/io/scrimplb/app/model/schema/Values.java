@@ -195,6 +195,16 @@ public final class Values {
         return ConfigNode.Mapping.of(origin, nodes);
     }
 
+    /** Returns a copy that has only the given keys. */
+    public Values only(List<Key<?>> wanted) {
+        Values part = new Values(wanted, path, origin);
+        for (Key<?> key : wanted) {
+            find(key).ifPresent(value -> part.put(key, value));
+            Optional.ofNullable(written.get(key)).ifPresent(node -> part.written(key, node));
+        }
+        return part;
+    }
+
     /** Returns the full name of this object. */
     public String path() {
         return path;

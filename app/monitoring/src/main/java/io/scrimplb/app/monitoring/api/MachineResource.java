@@ -3,10 +3,12 @@ package io.scrimplb.app.monitoring.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.feature.AnnouncementEvents;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.MemberListing;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.routing.condition.MemberConditions;
@@ -16,11 +18,9 @@ import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.address.HostAddresses;
@@ -40,7 +40,7 @@ import java.util.function.Supplier;
 /**
  * The API resource that lists the cluster's machines with their credentials, connection paths and state. Thread-safe.
  */
-public final class MachineResource implements Feature, MembershipEvents {
+public final class MachineResource implements Feature, AnnouncementEvents {
     /** Maximum number of application names listed per machine. */
     private static final int MAX_APPLICATIONS = 10;
 

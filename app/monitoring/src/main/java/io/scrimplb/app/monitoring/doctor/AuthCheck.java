@@ -1,13 +1,12 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
@@ -25,7 +24,6 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /** Checks whether {@code auth} can be bypassed, and whether passwords are sent in clear text. Stateless. */
 final class AuthCheck {
@@ -100,18 +98,10 @@ final class AuthCheck {
         return applications.stream()
                 .filter(application -> application.hasPort()
                         && application.host() == null
-                        && hasAuth(application.options().settings())
+                        && AuthSpec.isAmong(application.options().settings().filters())
                         && isOpen.test(application.applicationPort()))
                 .map(application -> DoctorFinding.AUTH_OPEN_PORT.of(application.name(), application.applicationPort()))
                 .toList();
-    }
-
-    private static boolean hasAuth(@Nullable String settings) {
-        return settings != null
-                && ApplicationDefaults.BUILT_IN
-                        .with(settings, fault -> {})
-                        .filter(own -> AuthSpec.isAmong(own.filters()))
-                        .isPresent();
     }
 
     /**

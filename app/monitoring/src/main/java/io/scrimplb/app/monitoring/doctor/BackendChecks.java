@@ -1,13 +1,13 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.Prober;

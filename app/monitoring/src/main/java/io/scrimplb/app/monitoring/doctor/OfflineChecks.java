@@ -1,17 +1,16 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.cli.ProcessSearch;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.CertificateFiles;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.process.PortOwner;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.registry.ListenPort;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.seed.SeedProvider;
@@ -111,8 +110,7 @@ public final class OfflineChecks {
             int port = tls.redirect().port();
             to.put(ListenPort.tcp(port == 0 ? HTTP : port), "clients");
         }
-        for (ApplicationDefinition backend : config.loadBalancer().staticBackends()) {
-            Application application = backend.application();
+        for (Application application : config.loadBalancer().staticBackends()) {
             if (application.listenPort() != null) {
                 to.put(ListenPort.of(application.listenPort(), application.protocol()), "clients");
             }

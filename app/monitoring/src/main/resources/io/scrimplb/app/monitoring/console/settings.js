@@ -66,12 +66,14 @@ export function settingFields({ filters, health } = {}) {
 
 /** The fields for a document in static-backends. */
 export function documentFields(content) {
-  const respond = !content.addresses && editable(content.filters, 'respond')?.respond;
+  const port = content.port ?? content['application-port'];
+  const addresses = content.addresses ?? content.address ?? (port && `127.0.0.1:${port}`);
+  const respond = !addresses && editable(content.filters, 'respond')?.respond;
   return {
     ...settingFields(content),
     place: respond ? 'redirect' : 'address',
     domains: listOf(content.domains ?? content.domain).join(', '), path: listOf(content.paths).join(', '),
-    target: listOf(content.addresses).join(', '), protocol: content.protocol ?? 'http', listenPort: String(content['listen-port'] ?? ''),
+    target: listOf(addresses).join(', '), protocol: content.protocol ?? 'http', listenPort: String(content['listen-port'] ?? ''),
     ...respond && {
       location: respond.location.replace(/\{path}\{query}$/, ''), keepPath: respond.location.endsWith(KEPT_PATH),
       permanent: [301, 308].includes(Number(respond.status)),
@@ -81,7 +83,7 @@ export function documentFields(content) {
 
 /** The fields for where an application in a file runs, and where clients reach it. */
 export function fileFields(keys) {
-  const target = keys.port ?? keys['application-port'] ?? keys.files?.dir ?? keys.files ?? listOf(keys.address).join(', ');
+  const target = keys.port ?? keys['application-port'] ?? keys.files?.dir ?? keys.files ?? listOf(keys.address ?? keys.addresses).join(', ');
   return {
     place: 'local', target, protocol: keys.protocol ?? 'http', listenPort: keys['listen-port'] ?? '',
     domains: listOf(keys.domains ?? keys.domain).join(', '), path: listOf(keys.paths).join(', '),
@@ -137,7 +139,7 @@ export function settingsOf(values, before, hashOf) {
 export function routeOf(values) {
   if (values.place === 'elsewhere') return {};
   const { place, protocol, listenPort } = values, target = values.target.trim();
-  const where = place === 'redirect' || !target ? {} : place === 'address' ? { addresses: words(target) }
+  const where = place === 'redirect' || !target ? {} : place === 'address' ? { addresses: words(target), address: undefined, port: undefined, 'application-port': undefined }
     : /^\d+$/.test(target) ? { port: Number(target) } : /^\.?\//.test(target) ? { files: target } : { address: target };
   return {
     domain: undefined, domains: orNothing(domainsOf(values)), paths: orNothing(pathsOf(values)), addresses: undefined, ...where,

@@ -2,12 +2,13 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.registry.TestCluster;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -74,7 +75,8 @@ final class AuthCheckTest {
 
     @Test
     void aBackendWarnsOfTheOpenPortOfItsProtectedApplication() {
-        var settings = ApplicationOptions.NONE.withSettings("{\"filters\": [{\"auth\": {\"login\": \"sso\"}}]}");
+        var settings = ApplicationOptions.NONE.withSettings(
+                TestSettings.of("{\"filters\": [{\"auth\": {\"login\": \"sso\"}}]}"));
         var guarded = Application.named("app").withPort(3000).withOptions(settings);
 
         assertWarns(

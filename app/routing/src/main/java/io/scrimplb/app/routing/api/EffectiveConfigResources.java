@@ -6,9 +6,9 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.ApplicationDefinition;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -18,7 +18,6 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.io.ByteArrayOutputStream;
@@ -174,8 +173,7 @@ public final class EffectiveConfigResources {
                 .defaults()
                 .with(decided)
                 .values(
-                        name,
-                        own == null ? null : own.application().options().settings(),
+                        own == null ? Application.named(name) : own.application(),
                         own == null
                                 ? ValueOrigin.DEFAULT
                                 : offeredBy(own.source().handle(), name, decided)));
@@ -244,7 +242,7 @@ public final class EffectiveConfigResources {
                             .map(MemberStatus::host)
                             .orElse(member)));
         }
-        return ApplicationDefinition.find(decided.staticBackends(), application) >= 0
+        return decided.hasStaticBackend(application)
                 ? new ValueOrigin.Document("static-backends/" + application)
                 : new ValueOrigin.InFile(
                         loaded.get().file().map(Object::toString).orElse("static-backends"), 0, 0);

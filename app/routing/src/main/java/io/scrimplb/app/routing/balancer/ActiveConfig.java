@@ -1,10 +1,9 @@
 package io.scrimplb.app.routing.balancer;
 
 import io.scrimplb.app.core.certificates.CertificateFileWatcher;
-import io.scrimplb.app.core.config.ApplicationDefinition;
+import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.ConfigurationWatch;
 import io.scrimplb.app.core.config.LoadedConfig;
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
@@ -15,8 +14,9 @@ import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.StaticBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.local.LocalApplications;
@@ -24,14 +24,11 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticBackend;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -195,39 +192,41 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      * Returns the static backends. If a backend is a directory or a Unix socket, this method first makes it available
      * on a loopback port.
      */
-    private List<ApplicationDefinition> servedBackends() {
-        List<ApplicationDefinition> all = staticBackendConfigs(shared());
-        Map<String, LocalTarget> targets = new HashMap<>();
-        all.forEach(one -> one.local().ifPresent(target -> targets.put(one.name(), target)));
-        Map<String, Integer> ports = local.serve(targets);
-        return ports.isEmpty()
-                ? all
-                : all.stream()
-                        .map(one -> Optional.ofNullable(ports.get(one.name()))
-                                .map(port -> one.withAddresses(List.of(new HostPort("127.0.0.1", port))))
-                                .orElse(one))
-                        .toList();
+    private List<Application> servedBackends() {
+        List<Application> all = staticBackendConfigs(shared());
+        Set<LocalApplications.Served> targets = new HashSet<>();
+        all.forEach(backend -> served(backend).ifPresent(targets::add));
+        Map<LocalApplications.Served, Integer> ports = local.serve(targets);
+        return all.stream()
+                .map(backend ->
+                        served(backend).map(ports::get).map(backend::withPort).orElse(backend))
+                .toList();
+    }
+
+    private static Optional<LocalApplications.Served> served(Application backend) {
+        return backend.local().map(target -> new LocalApplications.Served(backend.name(), target));
     }
 
     /**
      * Returns the static backends from the file and the shared documents. A document overrides a file entry with the
      * same name.
      */
-    private List<ApplicationDefinition> staticBackendConfigs(SharedConfig shared) {
-        List<ApplicationDefinition> fromFile = loaded.config().loadBalancer().staticBackends();
+    private List<Application> staticBackendConfigs(SharedConfig shared) {
+        List<Application> fromFile = loaded.config().loadBalancer().staticBackends();
         if (fromFile.isEmpty()) {
             return shared.staticBackends();
         }
-        List<ApplicationDefinition> all = new ArrayList<>(shared.staticBackends());
-        for (ApplicationDefinition backend : fromFile) {
-            int at = ApplicationDefinition.find(shared.staticBackends(), backend.name());
-            if (at < 0) {
-                all.add(backend);
+        List<Application> all = new ArrayList<>(shared.staticBackends());
+        for (Application backend : fromFile) {
+            if (shared.hasStaticBackend(backend.name())) {
+                all.replaceAll(next -> next.name().equals(backend.name())
+                        ? ApplicationSettings.withProtectionOf(backend, next)
+                        : next);
             } else {
-                all.set(at, backend.replacedBy(shared.staticBackends().get(at)));
+                all.add(backend);
             }
         }
-        all.sort(Comparator.comparing(ApplicationDefinition::name));
+        all.sort(Comparator.comparing(Application::name));
         return all;
     }
 
@@ -242,7 +241,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return Stream.concat(
                         loaded.config().loadBalancer().staticBackends().stream(),
                         documents.config().staticBackends().stream())
-                .anyMatch(one -> one.application().listenPort() == null);
+                .anyMatch(one -> one.listenPort() == null);
     }
 
     /** Applies a new set of shared documents. Never blocks. Must not be called concurrently. */
@@ -275,8 +274,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
-            if (ApplicationDefinition.find(read.staticBackends(), name) < 0) {
-                SharedConfigReader.placeholder(name, text).ifPresent(one -> closed.add(one.application()));
+            if (!read.hasStaticBackend(name)) {
+                SharedConfigReader.placeholder(name, text).ifPresent(one -> closed.add(one));
             }
         });
         return closed;

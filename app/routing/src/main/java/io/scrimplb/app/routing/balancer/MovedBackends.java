@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.balancer;
 
+import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.io.IpLiteral;
@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Tracks the current addresses of remote backends for display. The cluster view keeps the address with which a backend
  * started, even after its machine has moved. Thread-safe.
  */
-final class MovedBackends implements MembershipEvents {
+final class MovedBackends implements AnnouncementEvents {
     private final Map<String, InetSocketAddress> addressesById = new ConcurrentHashMap<>();
 
     @Override

@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.condition;
 
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.HoldMode;

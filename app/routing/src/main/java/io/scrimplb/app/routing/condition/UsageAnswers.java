@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.condition;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;
 import io.scrimplb.membership.ApplicationUsage.VersionState;

@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.app.routing.registry.MemberChange;
@@ -11,13 +13,11 @@ import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.Source;
 import io.scrimplb.app.routing.registry.StaticBackend;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * the registry, and installs the spec in the proxy. All work runs on one thread, which survives any exception. Posting
  * an event is thread-safe and does not block.
  */
-public final class ControlLoop implements MembershipEvents, RegistryAccess, AutoCloseable {
+public final class ControlLoop implements AnnouncementEvents, RegistryAccess, AutoCloseable {
     /**
      * How often the proxy may be reconfigured.
      *

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.control;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.registry.Registry;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.lease;
 
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.Origin;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.function.UnaryOperator;

@@ -1,9 +1,10 @@
 package io.scrimplb.app.routing.lease;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.seed.io.IpLiteral;
@@ -40,7 +41,9 @@ final class LeaseCodec {
         String member = UUID.nameUUIDFromBytes(lease.id().getBytes(StandardCharsets.UTF_8))
                 .toString();
         var announcement = new WireMessage.RelayedAnnouncement(
-                member, new Announcement(0, null, List.of(endpoint.application())), endpoint.facts());
+                member,
+                AnnouncementCodec.encode(new Announcement(0, null, List.of(endpoint.application()))),
+                endpoint.facts());
         return new Granted(lease.terms(), endpoint.address(), announcements.toTree(announcement));
     }
 
@@ -56,7 +59,10 @@ final class LeaseCodec {
         var endpoint = new LeasedEndpoint(
                 line.id(),
                 granted.address(),
-                announced.announcement().applications().get(0),
+                AnnouncementCodec.decode(
+                                announced.announcement(), announced.facts().claims())
+                        .applications()
+                        .get(0),
                 announced.facts());
         return new Lease(endpoint, line.stamp(), granted.terms());
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.lease;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.lease;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.membership.Application;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

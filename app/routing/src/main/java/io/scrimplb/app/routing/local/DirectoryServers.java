@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.core.config.LocalTarget;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.proxy.http.LocalReply;

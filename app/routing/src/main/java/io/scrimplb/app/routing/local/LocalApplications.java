@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.net.InetSocketAddress;

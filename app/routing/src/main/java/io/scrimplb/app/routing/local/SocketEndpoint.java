@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.local;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ConnectTimeoutException;
-import io.scrimplb.app.core.config.LocalTarget;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;

@@ -1,18 +1,18 @@
 package io.scrimplb.app.routing.problems;
 
+import io.scrimplb.app.core.feature.AnnouncementEvents;
 import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Stores the problems that cluster members report about their own machines. The load balancer attributes each problem
  * to the machine that sent it, so that one member cannot make another appear faulty. Thread-safe.
  */
-public final class ReportedProblems implements MembershipEvents {
+public final class ReportedProblems implements AnnouncementEvents {
 
     /**
      * Background information about a member, used in problem reports.

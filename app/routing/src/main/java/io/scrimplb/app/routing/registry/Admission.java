@@ -2,14 +2,14 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.ClientListSpec;

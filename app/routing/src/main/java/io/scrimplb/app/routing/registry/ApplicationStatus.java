@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Instant;

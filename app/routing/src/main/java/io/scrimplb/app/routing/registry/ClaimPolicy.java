@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;
@@ -44,7 +45,7 @@ public record ClaimPolicy(
 
     /** Returns the settings that the operator has configured for an application, or empty if they cannot be read. */
     Optional<ApplicationSettings> operatorSettings(String application) {
-        return defaults.of(application, null, refusal -> {});
+        return defaults.of(Application.named(application));
     }
 
     /** Returns whether the console is served at its domain, which requires HTTPS. */

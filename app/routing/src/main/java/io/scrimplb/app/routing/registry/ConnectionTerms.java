@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.PemException;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Origin;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
 import java.net.InetSocketAddress;
 import java.util.List;
 

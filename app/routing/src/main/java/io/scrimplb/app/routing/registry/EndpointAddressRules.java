@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;

@@ -1,8 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
-import io.scrimplb.membership.Origin;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -39,14 +40,10 @@ public record ExportedUpstream(
     /**
      * @param text the version string; empty for endpoints without a version
      * @param compatibleWith the version ranges that all endpoints of this version are compatible with
-     * @param settings a JSON object with the settings to send to the parents, or null
+     * @param settings the settings to send to the parents
      * @param endpoints empty if the load balancer generates the responses itself
      */
-    public record Version(
-            String text,
-            List<String> compatibleWith,
-            @Nullable String settings,
-            List<Endpoint> endpoints) {}
+    public record Version(String text, List<String> compatibleWith, SettingsLayer settings, List<Endpoint> endpoints) {}
 
     /**
      * An endpoint, which may itself be a child load balancer.

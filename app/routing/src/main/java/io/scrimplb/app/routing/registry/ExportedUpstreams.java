@@ -1,13 +1,13 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -92,7 +92,7 @@ record ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstream
         return new ExportedUpstream.Version(
                 first.version().text(),
                 compatibleWith,
-                policy.claims().defaults().forParents(first.application()).orElse(null),
+                policy.claims().defaults().forParents(first.application()),
                 endpoints);
     }
 

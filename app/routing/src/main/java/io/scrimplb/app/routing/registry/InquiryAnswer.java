@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.AdminState;

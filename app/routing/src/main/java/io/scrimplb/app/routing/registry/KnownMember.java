@@ -1,13 +1,15 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -222,5 +224,14 @@ final class KnownMember {
             return MemberStatus.Condition.PRESENT;
         }
         return hasAnnounced() ? MemberStatus.Condition.CONFIRMED : MemberStatus.Condition.ASKED;
+    }
+
+    /** Returns a problem for each definition of a present member that could not be parsed. */
+    List<Problem> refusals() {
+        return isAbsent()
+                ? List.of()
+                : announcement().refusals().stream()
+                        .map(reason -> RegistryProblem.ANNOUNCEMENT_INVALID.about(nameOf(member()), reason))
+                        .toList();
     }
 }

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;

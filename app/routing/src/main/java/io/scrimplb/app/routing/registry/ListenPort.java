@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 

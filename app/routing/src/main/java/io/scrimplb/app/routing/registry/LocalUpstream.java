@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -42,11 +42,9 @@ public final class LocalUpstream {
      * @return the upstream, or empty if the application's CA certificates cannot be parsed
      */
     public static Optional<UpstreamSpec> of(Application application, InetSocketAddress address) {
-        String own = application.options().settings();
-        // Ignore errors in the settings here, because the load balancers report them.
-        ApplicationSettings settings = own == null
-                ? ApplicationDefaults.BUILT_IN.settings()
-                : ApplicationDefaults.BUILT_IN.with(own, fault -> {}).orElse(ApplicationDefaults.BUILT_IN.settings());
+
+        ApplicationSettings settings =
+                ApplicationDefaults.BUILT_IN.of(application).orElseThrow();
         Optional<String> domain = Upstreams.exactDomain(application.domains());
         // Guess the site's public port and scheme for the health check, since only the load balancers know them. A
         // wrong guess is harmless, because the backend ignores a check that has never passed.

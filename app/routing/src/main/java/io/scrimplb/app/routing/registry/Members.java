@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;

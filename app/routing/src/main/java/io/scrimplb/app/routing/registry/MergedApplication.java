@@ -2,13 +2,13 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.VersionRange;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;

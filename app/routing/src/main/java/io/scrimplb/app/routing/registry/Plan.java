@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ProxySpec;

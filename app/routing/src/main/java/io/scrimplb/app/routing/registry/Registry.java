@@ -1,18 +1,20 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
@@ -205,6 +207,7 @@ public final class Registry {
         List<Problem> problems = new ArrayList<>(current.problems());
         for (KnownMember known :
                 members.all().sorted(Comparator.comparing(KnownMember::handle)).toList()) {
+            problems.addAll(known.refusals());
             Boolean inUse = needed.get(known.handle());
             if (!known.isAbsent() || inUse != null) {
                 shown.add(known.status());
@@ -225,7 +228,12 @@ public final class Registry {
         Plan current = plan();
         return members.present()
                 .filter(KnownMember::hasAnnounced)
-                .collect(Collectors.toMap(known -> known.member().id(), known -> current.reportFor(known.handle())));
+                .collect(Collectors.toMap(
+                        known -> known.member().id(),
+                        known -> Stream.concat(
+                                        known.announcement().refusals().stream(),
+                                        current.reportFor(known.handle()).stream())
+                                .toList()));
     }
 
     // ---- Members
@@ -478,8 +486,13 @@ public final class Registry {
      * @return empty if the member has not announced yet
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
-        Application wanted = Objects.requireNonNull(inquiry.application());
         return answerTo(member).map(answer -> {
+            Announcement read = AnnouncementCodec.decode(
+                    new MemberDocument(0, inquiry.definition()), answer.asker().claims());
+            if (read.applications().isEmpty() || !read.refusals().isEmpty()) {
+                return new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), read.refusals());
+            }
+            Application wanted = read.applications().get(0);
             if (inquiry.question() == Inquiry.Question.SERVING) {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }

@@ -66,6 +66,11 @@ public enum RegistryProblem implements ProblemCode {
             "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
             "Rewrite the host to a domain that the backend's join token allows. To rewrite it to"
                     + " localhost, set \"tunnel\": \"on\" on the backend.")),
+    ANNOUNCEMENT_INVALID(warning(
+            "backend",
+            "A definition on {name} is refused",
+            "Part of the announcement is refused: {reason}.",
+            "Correct the definition on that machine.")),
     LIST_FILE_NOT_ALLOWED(leftOut(
             "{source} has a restricted join token and may not name a file in 'allow' or 'deny', so its endpoint is left out.",
             "List the networks in the filter itself, or set the filter in the load balancer's configuration file.")),

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Announcement;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import java.net.InetSocketAddress;
 import java.util.List;
 

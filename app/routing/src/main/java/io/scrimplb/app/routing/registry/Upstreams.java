@@ -1,16 +1,16 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.ApplicationSettings;
 import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AdminState;
@@ -49,9 +49,7 @@ final class Upstreams {
             .thenComparing(endpoint -> endpoint.address().toString());
 
     /** The check that an application gets with {@code "health": {}}, which only opens a connection. */
-    private static final Optional<HealthCheckSpec> CONNECT = ApplicationDefaults.BUILT_IN
-            .with("{\"health\": {}}", refusal -> {})
-            .flatMap(settings -> settings.health().check());
+    private static final Optional<HealthCheckSpec> CONNECT = ApplicationSettings.connectionCheck();
 
     /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which can amplify attacks (CISA TA14-017A). */
     private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);

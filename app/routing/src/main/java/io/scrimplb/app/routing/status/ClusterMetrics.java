@@ -42,7 +42,7 @@ public final class ClusterMetrics {
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().ignoredMessages(), "reason", "ignored");
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().hostileMessages(), "reason", "hostile");
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedFrames(), "reason", "frame");
-        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedApplications(), "reason", "application");
+
         metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedConnections(), "reason", "connection");
         metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages());
     }

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.tunnel;
 
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.LocalEndpoint;

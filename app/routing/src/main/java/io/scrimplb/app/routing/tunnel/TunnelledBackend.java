@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.tunnel;
 
+import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.tunnel.TunnelHub;
@@ -223,7 +223,7 @@ final class TunnelledBackend {
      * Passes the backend's announcement on to {@code next}. Each endpoint that is not reached directly gets an address
      * that leads through the tunnel.
      */
-    void announceTo(MembershipEvents next) {
+    void announceTo(AnnouncementEvents next) {
         List<Application> applications = address.map(tunnel -> announcement.applications().stream()
                         .map(one -> !one.hasPort() || isDirect(one) ? one : through(tunnel, one))
                         .toList())

@@ -1,17 +1,17 @@
 package io.scrimplb.app.routing.tunnel;
 
+import io.scrimplb.app.core.feature.AnnouncementEvents;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.TunnelPort;
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
  * announcements so that each tunnelled backend looks like an ordinary backend at a {@link
  * io.scrimplb.proxy.spec.TunnelAddress}. No thread is started until the first tunnelled backend appears. Thread-safe.
  */
-public final class TunnelledBackends implements MembershipEvents, Feature {
+public final class TunnelledBackends implements AnnouncementEvents, Feature {
     /**
      * How long a tunnel must be down before it is reported as a problem. The delay avoids reporting a tunnel that is
      * still being opened.
@@ -62,7 +62,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
 
     private final ProxyEngine proxy;
     private final TunnelHub hub;
-    private final MembershipEvents next;
+    private final AnnouncementEvents next;
     private final TunnelAddresses addresses;
 
     /** The tunnelled backends in the cluster, by member ID. */
@@ -77,7 +77,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private boolean closed;
 
     /** @param next receives the cluster views, announcements and problems */
-    public TunnelledBackends(ProxyEngine proxy, MembershipEvents next) {
+    public TunnelledBackends(ProxyEngine proxy, AnnouncementEvents next) {
         this.proxy = proxy;
         this.hub = proxy.tunnels();
         this.next = next;

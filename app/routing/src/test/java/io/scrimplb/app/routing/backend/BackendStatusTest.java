@@ -3,10 +3,10 @@ package io.scrimplb.app.routing.backend;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;

@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
@@ -16,15 +18,11 @@ import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -36,7 +34,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,8 +51,6 @@ import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ControlLoopTest {
     private static final MemberFacts FACTS =
@@ -193,36 +188,6 @@ class ControlLoopTest {
             assertThat(status.registry().leases()).hasSize(1);
         }
         assertThat(applied).hasSize(2);
-    }
-
-    @ParameterizedTest(name = "a clock that is off by {0} s, and a container that is {1} s old")
-    @CsvSource({"7200,3600,false", "-7200,1,true"})
-    void onlyANewerContainerReplacesTheProtectionOfTheLoadBalancersOwn(
-            int aheadSeconds, int ageSeconds, boolean served) {
-        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
-        Instant now = Instant.now();
-        Instant remoteNow = now.plusSeconds(aheadSeconds);
-        Application open = container(http("blog"), remoteNow.minusSeconds(ageSeconds));
-        var allowList = ApplicationOptions.NONE.withSettings("{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}");
-        Application guarded = container(http("blog").withOptions(allowList), now.minusSeconds(600));
-        loop.viewChanged(view(backend(1)));
-        loop.announcedOwn(SELF, announcement(1, guarded), Set.of());
-        await().until(() -> endpointsInForce().size() == 1);
-        loop.announcedOwn(SELF, announcement(2), Set.of());
-        await().until(() -> endpointsInForce().isEmpty());
-
-        loop.announced(
-                backend(1), announcement(1, open).receivedAt(remoteNow.toEpochMilli(), now.toEpochMilli()), FACTS);
-
-        await().until(() -> !endpointsInForce().isEmpty()
-                || loop.status().problems().stream()
-                        .anyMatch(problem -> problem.message().contains("is left out")));
-        assertThat(endpointsInForce()).hasSize(served ? 1 : 0);
-    }
-
-    private static Application container(Application application, Instant created) {
-        return application.at(
-                3000, NamedEndpoint.of("c" + created.getEpochSecond(), null).withCreated(created));
     }
 
     private List<EndpointSpec> endpointsInForce() {

@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
+import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;

@@ -4,8 +4,9 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -81,6 +82,6 @@ final class ApplicationChecksTest {
         return Application.named("blog")
                 .withPaths(List.of(path))
                 .withPort(port)
-                .withOptions(ApplicationOptions.NONE.withSettings(settings));
+                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(settings)));
     }
 }

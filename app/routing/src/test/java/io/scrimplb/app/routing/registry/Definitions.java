@@ -1,9 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.Origin;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -27,7 +28,8 @@ final class Definitions {
                 .withDomains(List.of(url.substring(0, slash)))
                 .withPaths(List.of(url.substring(slash)))
                 .withPort(3000)
-                .withOptions(ApplicationOptions.NONE.withSettings(settings.equals(OPEN) ? null : settings))
+                .withOptions(
+                        ApplicationOptions.NONE.withSettings(TestSettings.of(settings.equals(OPEN) ? null : settings)))
                 .withOrigin(new Origin(Origin.Kind.FILE, name + ".yaml", time));
     }
 

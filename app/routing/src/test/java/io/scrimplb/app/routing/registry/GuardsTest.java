@@ -10,12 +10,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.rollout.RolloutAction;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

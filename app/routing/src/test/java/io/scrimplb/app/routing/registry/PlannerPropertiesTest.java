@@ -5,11 +5,11 @@ import static io.scrimplb.app.routing.registry.Definitions.OPEN;
 import static io.scrimplb.app.routing.registry.Definitions.OTHER_ALLOW;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.NamedEndpoint;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;

@@ -8,10 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -40,8 +41,8 @@ final class RegistryApplicationSettingsTest {
     /** Single quotes in the settings stand for double ones. */
     private static Application app(
             String name, ApplicationProtocol protocol, String domain, String path, @Nullable String settings) {
-        ApplicationOptions options =
-                ApplicationOptions.NONE.withSettings(settings == null ? null : settings.replace('\'', '"'));
+        ApplicationOptions options = ApplicationOptions.NONE.withSettings(
+                TestSettings.of(settings == null ? null : settings.replace('\'', '"')));
         return Application.named(name)
                 .withProtocol(protocol)
                 .withDomains(List.of(domain))

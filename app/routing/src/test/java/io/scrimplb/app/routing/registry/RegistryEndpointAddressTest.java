@@ -4,9 +4,9 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.PortRange;
 import java.net.InetSocketAddress;
 import java.time.Duration;

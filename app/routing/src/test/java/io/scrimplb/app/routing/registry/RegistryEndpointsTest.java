@@ -4,12 +4,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import java.time.Duration;
@@ -110,7 +110,7 @@ final class RegistryEndpointsTest {
         Application container = BLOG.at(
                 80,
                 new NamedEndpoint(
-                        "web", "172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow(), 0, 0, false, false));
+                        "web", "172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow(), false));
 
         cluster.backendAt("far", "10.0.0.2", container);
         assertThat(endpoints()).isEmpty();

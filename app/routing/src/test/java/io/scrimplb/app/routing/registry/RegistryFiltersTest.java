@@ -2,10 +2,11 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.rollout.RolloutAction;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -30,7 +31,7 @@ final class RegistryFiltersTest {
     }
 
     private static Application vault(String settings, @Nullable String version, String... domains) {
-        var options = ApplicationOptions.NONE.withSettings(settings.replace('\'', '"'));
+        var options = ApplicationOptions.NONE.withSettings(TestSettings.of(settings.replace('\'', '"')));
         return Application.named("vault")
                 .withDomains(List.of(domains))
                 .withPort(3000)

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;

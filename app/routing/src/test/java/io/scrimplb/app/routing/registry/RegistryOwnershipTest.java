@@ -6,8 +6,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.RouteSpec;

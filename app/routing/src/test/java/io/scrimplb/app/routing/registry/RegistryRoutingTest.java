@@ -6,10 +6,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.testing.Part;
@@ -266,7 +268,7 @@ class RegistryRoutingTest {
     }
 
     private static ApplicationOptions balancedBy(String policy) {
-        return ApplicationOptions.NONE.withSettings("{\"balance\":\"" + policy + "\"}");
+        return ApplicationOptions.NONE.withSettings(TestSettings.of("{\"balance\":\"" + policy + "\"}"));
     }
 
     @Test
@@ -329,5 +331,22 @@ class RegistryRoutingTest {
                 .singleElement()
                 .asString()
                 .contains("web2-", "sets balance differently from web1-");
+    }
+
+    @Test
+    void memberIsToldWhyItsDefinitionIsInvalid() {
+        cluster.joinBackends("sender");
+        var invalid =
+                new Announcement(1, null, List.of(http("blog", "a.example.com").withWeight(5_000)));
+
+        cluster.announce(
+                "sender",
+                Claims.UNLIMITED,
+                AnnouncementCodec.decode(AnnouncementCodec.encode(invalid), Claims.UNLIMITED));
+
+        assertThat(cluster.registry.refusals().get(cluster.member("sender").id()))
+                .anyMatch(line -> line.startsWith("application blog: weight"));
+        assertThat(cluster.registry.status().problems())
+                .anyMatch(problem -> problem.code() == RegistryProblem.ANNOUNCEMENT_INVALID);
     }
 }

@@ -2,9 +2,10 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -38,7 +39,7 @@ class RegistryRulesTest {
                 .withDomains(List.of("blog.test"))
                 .withPaths(List.of("/", "/sub/"))
                 .withPort(port)
-                .withOptions(ApplicationOptions.NONE.withSettings(filters(entries)));
+                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(filters(entries))));
     }
 
     private UpstreamSpec upstream() {

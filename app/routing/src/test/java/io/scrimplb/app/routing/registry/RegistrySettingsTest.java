@@ -8,9 +8,10 @@ import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AllowSpec;
@@ -43,7 +44,7 @@ final class RegistrySettingsTest {
                 .withPort(plain.applicationPort())
                 .withVersion(plain.version())
                 .withWeight(plain.weight())
-                .withOptions(ApplicationOptions.NONE.withSettings(settings));
+                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(settings)));
     }
 
     private UpstreamSpec upstream() {

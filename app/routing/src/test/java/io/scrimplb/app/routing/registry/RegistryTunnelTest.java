@@ -4,11 +4,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
@@ -31,7 +32,7 @@ final class RegistryTunnelTest {
                 .withProtocol(ApplicationProtocol.TCP)
                 .withListenPort(8500)
                 .withPort(5432)
-                .withOptions(ApplicationOptions.NONE.withSettings(settings));
+                .withOptions(ApplicationOptions.NONE.withSettings(TestSettings.of(settings)));
     }
 
     private void throughTunnel(Application... applications) {

@@ -6,8 +6,10 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.membership.Application;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;
@@ -55,7 +57,15 @@ final class RegistryUdpTest {
 
     private Placement adding(String member, Application application) {
         return cluster.registry
-                .placement(cluster.member(member), new Inquiry(1, Inquiry.Question.ADDING, application), port -> true)
+                .placement(
+                        cluster.member(member),
+                        new Inquiry(
+                                1,
+                                Inquiry.Question.ADDING,
+                                application.name(),
+                                AnnouncementCodec.encode(new Announcement(0, null, List.of(application)))
+                                        .text()),
+                        port -> true)
                 .orElseThrow();
     }
 

@@ -2,11 +2,12 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -224,7 +225,8 @@ class RegistryVersionsTest {
                 .withDomains(List.of("catalog.test"))
                 .withPort(3000)
                 .withVersion(version)
-                .withOptions(
-                        ApplicationOptions.NONE.withSettings(settings).withCompatibleWith(List.of(compatibleWith)));
+                .withOptions(ApplicationOptions.NONE
+                        .withSettings(TestSettings.of(settings))
+                        .withCompatibleWith(List.of(compatibleWith)));
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;
@@ -46,7 +47,7 @@ final class SimulatedBalancer {
     /** With the defaults of the configuration. */
     static RolloutSettings automatic() {
         return ApplicationDefaults.BUILT_IN
-                .with("{\"rollout\": {\"automatic\": {}}}", refusal -> {})
+                .of(TestSettings.application("app", "{\"rollout\": {\"automatic\": {}}}"))
                 .orElseThrow()
                 .rollout();
     }

@@ -3,16 +3,16 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.ProxyEngine;
@@ -46,7 +46,7 @@ final class TunnelledBackendsTest {
     private final List<Told> told = new ArrayList<>();
     private final List<Member> members = new ArrayList<>(List.of(SELF));
     private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(1));
-    private final TunnelledBackends tunnels = new TunnelledBackends(proxy, new MembershipEvents() {
+    private final TunnelledBackends tunnels = new TunnelledBackends(proxy, new AnnouncementEvents() {
         @Override
         public void announced(Member member, Announcement announcement, MemberFacts facts) {
             told.add(new Told(announcement, facts));
@@ -209,7 +209,7 @@ final class TunnelledBackendsTest {
 
         pi.path.due(ways -> false, 0).forEach(ways -> pi.path.answered(ways, PathChoice.Answer.DIRECTLY));
         List<Application> passed = new ArrayList<>();
-        pi.announceTo(new MembershipEvents() {
+        pi.announceTo(new AnnouncementEvents() {
             @Override
             public void announced(Member member, Announcement announcement, MemberFacts facts) {
                 passed.addAll(announcement.applications());

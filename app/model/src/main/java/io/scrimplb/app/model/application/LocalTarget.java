@@ -1,6 +1,5 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
-import io.scrimplb.membership.ApplicationOptions;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -97,9 +96,12 @@ public sealed interface LocalTarget {
 
     /** An application that listens on a Unix socket. */
     record UnixSocket(Path path, AllowedDirs allowed) implements LocalTarget {
+        /** Precedes the path of a socket in the configuration. */
+        public static final String PREFIX = "unix:";
+
         @Override
         public String label() {
-            return LocalTargetSchema.UNIX + path;
+            return PREFIX + path;
         }
 
         @Override

@@ -1,4 +1,4 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
 import java.nio.file.Path;
 import java.util.List;

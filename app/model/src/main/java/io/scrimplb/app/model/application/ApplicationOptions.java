@@ -1,6 +1,5 @@
-package io.scrimplb.membership;
+package io.scrimplb.app.model.application;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param backendTls how to verify an HTTPS application's certificate, or null for the default
  * @param proxyProtocol the PROXY protocol version that the application expects, or null for none
  * @param hsts the HTTP Strict Transport Security policy, or null for none
- * @param settings a JSON object with all other settings, or null. Limited to 8 KiB of ASCII, not counting error pages.
- *     The receiving load balancer must validate the JSON
+ * @param settings the settings that are combined with the load balancer's defaults and the operator's override
  * @param compatibleWith up to 8 versions or version ranges that may serve alongside this version. Each has 1 to 64
  *     printable characters
  * @param content the directory or Unix socket being served, or null for an application with its own port
@@ -22,12 +20,13 @@ public record ApplicationOptions(
         @Nullable BackendTls backendTls,
         @Nullable ProxyProtocol proxyProtocol,
         @Nullable Hsts hsts,
-        @Nullable String settings,
+        SettingsLayer settings,
         List<String> compatibleWith,
         @Nullable Content content,
         String definedIn) {
     /** Options with all values at their defaults. */
-    public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null, null, List.of(), null, "");
+    public static final ApplicationOptions NONE =
+            new ApplicationOptions(null, null, null, SettingsLayer.NONE, List.of(), null, "");
 
     public ApplicationOptions {
         compatibleWith = List.copyOf(compatibleWith);
@@ -45,7 +44,7 @@ public record ApplicationOptions(
         return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
-    public ApplicationOptions withSettings(@Nullable String settings) {
+    public ApplicationOptions withSettings(SettingsLayer settings) {
         return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, content, definedIn);
     }
 
@@ -76,8 +75,20 @@ public record ApplicationOptions(
             String id, List<String> substitutes, @Nullable Rewrites rewrites, boolean scripts) {
         public static final int MAX_SUBSTITUTES = 32;
 
+        /** Maximum length of a substitute, or of both paths of a rewrite. */
+        public static final int MAX_PATH_CHARS = 1024;
+
         public Content {
             substitutes = List.copyOf(substitutes);
+        }
+
+        /** Returns whether the lists are short enough to be checked for every request. */
+        public boolean isWithinLimits() {
+            List<Replacement> replacements = rewrites == null ? List.of() : rewrites.replacements();
+            return substitutes.size() <= MAX_SUBSTITUTES
+                    && replacements.size() <= MAX_SUBSTITUTES
+                    && substitutes.stream().allMatch(file -> file.length() <= MAX_PATH_CHARS)
+                    && replacements.stream().allMatch(replacement -> replacement.chars() <= MAX_PATH_CHARS);
         }
     }
 
@@ -139,5 +150,5 @@ public record ApplicationOptions(
      * @param maxAgeSeconds how long browsers remember the policy, at most ten years. A value of 0 revokes the policy
      * @param includeSubdomains whether the policy also covers subdomains
      */
-    public record Hsts(@JsonProperty("max-age") long maxAgeSeconds, boolean includeSubdomains) {}
+    public record Hsts(long maxAgeSeconds, boolean includeSubdomains) {}
 }

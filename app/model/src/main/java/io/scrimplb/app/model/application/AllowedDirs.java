@@ -1,4 +1,4 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
 import java.io.IOException;
 import java.nio.file.FileSystemException;
@@ -48,7 +48,7 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured, List
      * through a link such as {@code /opt/shop/current} to {@code /opt/shop/releases/1}, the result is the directory of
      * that link, so that the next release is allowed too. A top-level directory is never chosen for that reason.
      */
-    static Path entryFor(Path named) {
+    public static Path entryFor(Path named) {
         Path real = resolved(named);
         for (Path link = named; link.getNameCount() > 2; link = link.resolveSibling("")) {
             Path parent = resolved(link.resolveSibling(""));
@@ -70,7 +70,7 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured, List
     }
 
     /** Returns whether {@code named} is inside an allowed directory without following its symbolic links. */
-    boolean containsAsWritten(Path named) {
+    public boolean containsAsWritten(Path named) {
         return only.isEmpty()
                 || startsWithAny(named, only.get())
                 || added.stream().anyMatch(named::startsWith);

@@ -1,20 +1,14 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
-import io.scrimplb.app.model.schema.ProblemList;
-import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -28,30 +22,14 @@ final class AccessHash {
 
     private AccessHash() {}
 
-    /** Returns 32 hexadecimal digits, or an empty string if the valid {@code settings} have no access filter. */
-    static String of(Mapping settings) {
-        SortedSet<String> filters = new TreeSet<>();
-        for (ConfigNode node : settings.find(SettingsSchema.FILTERS, Sequence.class)
-                .map(Sequence::elements)
-                .orElse(List.of())) {
-            Mapping entry = (Mapping) node;
-            for (String kind : entry.entries().keySet()) {
-                Map<String, ConfigNode.Entry> parts = new HashMap<>(entry.entries());
-                parts.keySet().removeIf(key -> !key.equals(kind) && !ConditionSchema.isCondition(key));
-                Mapping filter = new Mapping(entry.origin(), parts);
-                if (!ConditionSchema.isCondition(kind) && controlsAccess(filter)) {
-                    filters.add(canonical(filter));
-                }
-            }
-        }
-        return filters.isEmpty() ? "" : digest(filters.toString());
+    /** Returns 32 hexadecimal digits for one filter with its conditions. */
+    static String of(Mapping filter) {
+        return digest(canonical(filter));
     }
 
-    private static boolean controlsAccess(Mapping entry) {
-        return new SchemaReader(new ProblemList(), (key, siblings) -> key.type())
-                .read((ObjectType) FilterSchema.FILTERS.element(), entry, "").stream()
-                        .flatMap(values -> FilterSchema.filters(values).stream())
-                        .anyMatch(filter -> filter.unconditional().protection() == FilterSpec.Protection.ACCESS);
+    /** Combines the hashes of several filters. Returns an empty string if there are none. */
+    static String combine(List<String> hashes) {
+        return hashes.isEmpty() ? "" : digest(String.join("", new TreeSet<>(hashes)));
     }
 
     /** Returns an unambiguous text for a node. A list with one element is the same as that element. */

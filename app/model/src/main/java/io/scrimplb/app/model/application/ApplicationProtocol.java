@@ -1,4 +1,4 @@
-package io.scrimplb.membership;
+package io.scrimplb.app.model.application;
 
 /** How the load balancer talks to an application. */
 public enum ApplicationProtocol {

@@ -1,4 +1,4 @@
-package io.scrimplb.membership;
+package io.scrimplb.app.model.application;
 
 /**
  * Where and when an application was defined.

@@ -1,8 +1,11 @@
-package io.scrimplb.membership;
+package io.scrimplb.app.model.application;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.membership.Member;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Tells parent load balancers how much capacity a child load balancer has for one application version. Only the
@@ -22,7 +25,7 @@ public record Branch(
         int weight,
         State state,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean limited,
-        String accessHash) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) String accessHash) {
 
     /** The health of endpoints, from best to worst. */
     public enum State {
@@ -48,6 +51,8 @@ public record Branch(
     /** Maximum number of versions of one application that a child may announce. */
     public static final int MAX_VERSIONS = 8;
 
+    private static final Pattern NAME = Pattern.compile("[\\w.+-]{1," + MAX_NAME_CHARS + "}");
+
     public Branch {
         path = List.copyOf(path);
     }
@@ -65,5 +70,21 @@ public record Branch(
     /** Creates the branch of an application without access filters. */
     public Branch(List<String> path, int endpoints, int weight, State state, boolean limited) {
         this(path, endpoints, weight, state, limited, "");
+    }
+
+    /** Returns why a parent refuses this branch, or empty if all components are within their ranges. */
+    public Optional<String> fault() {
+        if (path.size() > MAX_LEVELS) {
+            return Optional.of("it came through more than " + MAX_LEVELS + " load balancers");
+        }
+        if (path.isEmpty() || !path.stream().allMatch(NAME.asMatchPredicate())) {
+            return Optional.of("the path of its branch is not a list of load balancers");
+        }
+        if (endpoints < 1 || endpoints > MAX_ENDPOINTS || weight < 0 || weight > MAX_WEIGHT) {
+            return Optional.of("its branch has an endpoint count or a weight that is out of range");
+        }
+        return accessHash.isEmpty() || NAME.matcher(accessHash).matches()
+                ? Optional.empty()
+                : Optional.of("the hash of its access filters is not valid");
     }
 }

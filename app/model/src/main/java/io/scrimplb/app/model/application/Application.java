@@ -1,13 +1,16 @@
-package io.scrimplb.membership;
+package io.scrimplb.app.model.application;
 
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.membership.BackendCondition;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One endpoint of an application, as announced to the load balancers. Records with the same name are different
+ * One endpoint of an application, wherever it was defined. Records with the same name are different
  * endpoints or versions of one application.
  *
  * <p>If {@code endpoint} is set and the port is {@link #NO_PORT}, the endpoint has no address at the moment, for
@@ -25,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param branch null if a backend announces the application. In a tree of load balancers, a child uses it to summarize
  *     its own endpoints for its parents
  * @param endpoint the name and address of a container or other host; null for a plain port on the backend
+ * @param local the directory or Unix socket that this process serves. It is never announced
+ * @param sleep how this process stops the application when it is idle. It is never announced
  */
 public record Application(
         String name,
@@ -36,10 +41,12 @@ public record Application(
         @Nullable String version,
         int weight,
 
-        @JsonUnwrapped ApplicationOptions options,
+        ApplicationOptions options,
         @Nullable Branch branch,
         @Nullable NamedEndpoint endpoint,
-        Origin origin) {
+        Origin origin,
+        Optional<LocalTarget> local,
+        Optional<SleepConfig> sleep) {
     /**
      * The port value of an application that does not listen anywhere, such as one whose requests the load balancer
      * answers itself.
@@ -74,7 +81,9 @@ public record Application(
                 ApplicationOptions.NONE,
                 null,
                 null,
-                Origin.UNKNOWN);
+                Origin.UNKNOWN,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Returns whether the application listens on a port. */
@@ -106,7 +115,9 @@ public record Application(
                 ApplicationOptions.NONE,
                 branch,
                 NamedEndpoint.of("[closed]" + number, null).asClosed(),
-                origin);
+                origin,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Returns whether this is a placeholder that only reserves routes and serves no requests; see {@link #closed}. */
@@ -116,7 +127,7 @@ public record Application(
 
     /** Returns whether the application is defined by container labels. */
     public boolean isContainer() {
-        return origin.kind() == Origin.Kind.CONTAINER || (endpoint != null && endpoint.createdMillis() != 0);
+        return origin.kind() == Origin.Kind.CONTAINER;
     }
 
     /** Returns whether both applications have the same listen port, protocol, domains and paths. */
@@ -165,184 +176,138 @@ public record Application(
     }
 
     public Application withName(String name) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.name = name);
     }
 
     public Application withDomains(List<String> domains) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.domains = domains);
     }
 
     public Application withPaths(List<String> paths) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.paths = paths);
     }
 
     public Application withListenPort(@Nullable Integer listenPort) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.listenPort = listenPort);
     }
 
     public Application withPort(int applicationPort) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.applicationPort = applicationPort);
     }
 
     public Application withProtocol(ApplicationProtocol protocol) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.protocol = protocol);
     }
 
     public Application withVersion(@Nullable String version) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.version = version);
     }
 
     public Application withWeight(int weight) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.weight = weight);
     }
 
     public Application withOptions(ApplicationOptions options) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+        return with(copy -> copy.options = options);
     }
 
     public Application withBranch(@Nullable Branch branch) {
-        return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
-    }
-
-    /** Returns a copy with the given application port and named endpoint. */
-    public Application at(int port, @Nullable NamedEndpoint other) {
-        return new Application(
-                name, domains, paths, listenPort, port, protocol, version, weight, options, branch, other, origin);
+        return with(copy -> copy.branch = branch);
     }
 
     public Application withOrigin(Origin origin) {
+        return with(copy -> copy.origin = origin);
+    }
+
+    public Application withSleep(Optional<SleepConfig> sleep) {
+        return with(copy -> copy.sleep = sleep);
+    }
+
+    public Application withSettings(SettingsLayer settings) {
+        return withOptions(options.withSettings(settings));
+    }
+
+    /** Returns a copy that reaches the same target at the given port and named endpoint. */
+    public Application at(int port, @Nullable NamedEndpoint other) {
+        return withPort(port).with(copy -> copy.endpoint = other);
+    }
+
+    /** Returns a copy in which the given port replaces the current address, directory or socket. */
+    public Application withTarget(int port, @Nullable NamedEndpoint other) {
+        return at(port, other).withOptions(options.withContent(null)).withoutLocal();
+    }
+
+    /** Returns a copy that is served from the given directory or Unix socket instead of its current address. */
+    public Application withTarget(LocalTarget target) {
+        return at(NO_PORT, null)
+                .withOptions(options.withContent(target.content()))
+                .with(copy -> copy.local = Optional.of(target));
+    }
+
+    /** Returns a copy that is no longer served by this process, but still names its content. */
+    public Application withoutLocal() {
+        return with(copy -> copy.local = Optional.empty());
+    }
+
+    /** Returns the paths of the files that the application's own {@code allow} and {@code deny} filters name. */
+    public List<String> listFiles() {
+        return ClientListSpec.files(options.settings().filters());
+    }
+
+    /** Returns whether both have the same routes but different targets, so that they may share a name. */
+    public boolean isAnotherEndpointOf(Application other) {
+        boolean samePlace = applicationPort == other.applicationPort
+                && local.equals(other.local)
+                && Objects.equals(endpoint, other.endpoint);
+        return !samePlace && hasRoutesOf(other);
+    }
+
+    /** Returns whether the lists are equal apart from their origins, which change whenever a file is saved. */
+    public static boolean haveSameContent(List<Application> first, List<Application> second) {
+        return withoutOrigins(first).equals(withoutOrigins(second));
+    }
+
+    private static List<Application> withoutOrigins(List<Application> applications) {
+        return applications.stream()
+                .map(application -> application.withOrigin(Origin.UNKNOWN))
+                .toList();
+    }
+
+    private Application with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new Application(
-                name,
-                domains,
-                paths,
-                listenPort,
-                applicationPort,
-                protocol,
-                version,
-                weight,
-                options,
-                branch,
-                endpoint,
-                origin);
+                copy.name,
+                copy.domains,
+                copy.paths,
+                copy.listenPort,
+                copy.applicationPort,
+                copy.protocol,
+                copy.version,
+                copy.weight,
+                copy.options,
+                copy.branch,
+                copy.endpoint,
+                copy.origin,
+                copy.local,
+                copy.sleep);
+    }
+
+    /** The components of this record while one of them is being replaced. */
+    private final class Copy {
+        private String name = name();
+        private List<String> domains = domains();
+        private List<String> paths = paths();
+        private @Nullable Integer listenPort = listenPort();
+        private int applicationPort = applicationPort();
+        private ApplicationProtocol protocol = protocol();
+        private @Nullable String version = version();
+        private int weight = weight();
+        private ApplicationOptions options = options();
+        private @Nullable Branch branch = branch();
+        private @Nullable NamedEndpoint endpoint = endpoint();
+        private Origin origin = origin();
+        private Optional<LocalTarget> local = local();
+        private Optional<SleepConfig> sleep = sleep();
     }
 }

@@ -1,4 +1,4 @@
-package io.scrimplb.app.core.config;
+package io.scrimplb.app.model.application;
 
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

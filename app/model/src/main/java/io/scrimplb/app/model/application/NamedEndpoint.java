@@ -1,0 +1,45 @@
+package io.scrimplb.app.model.application;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.membership.AddressRange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies an endpoint that is a container or an explicitly configured address, as opposed to a plain port on the
+ * backend's own machine.
+ *
+ * @param name the container name or configured address, for display. Unique within the application; 1 to {@link
+ *     #MAX_NAME_CHARS} letters, digits or {@code . _ - : [ ]}
+ * @param host an IP address (or, in the configuration, a host name); null for the backend's address
+ * @param network the network to which the address is local, such as a container network; null if the address is valid
+ *     everywhere
+ * @param closed whether the application is only a {@linkplain Application#closed placeholder} that blocks its routes
+ */
+public record NamedEndpoint(
+        String name,
+        @Nullable String host,
+        @Nullable AddressRange network,
+
+        @JsonInclude(NON_DEFAULT) boolean closed) {
+    public static final int MAX_NAME_CHARS = 100;
+
+    /** Creates an endpoint. An overlong name is truncated and given a hash suffix to keep it unique. */
+    public static NamedEndpoint of(String name, @Nullable String host) {
+        String fitting = name.length() <= MAX_NAME_CHARS
+                ? name
+                : name.substring(0, MAX_NAME_CHARS - 9) + "-" + Integer.toHexString(name.hashCode());
+        return new NamedEndpoint(fitting, host, null, false);
+    }
+
+    /** Returns a copy with the given host and network. */
+    public NamedEndpoint at(@Nullable String otherHost, @Nullable AddressRange otherNetwork) {
+        return new NamedEndpoint(name, otherHost, otherNetwork, closed);
+    }
+
+    /** Returns a copy marked as {@link #closed}. */
+    public NamedEndpoint asClosed() {
+        return new NamedEndpoint(name, host, network, true);
+    }
+}
