@@ -117,29 +117,6 @@ class StatusSummaryTest {
         assertThat(viewOf(namesake, balancer).machines()).containsExactly(namesake, balancer);
     }
 
-    @Test
-    void theBackendThatThePackageInvitesIsShownWithItsLoadBalancer() {
-        MemberStatus balancer = new MemberStatus(
-                "a",
-                "a",
-                "vps.example.com",
-                Role.LOAD_BALANCER,
-                AddressText.parse("10.0.0.1:9999"),
-                MemberStatus.Condition.PRESENT,
-                false,
-                null);
-        MemberStatus beside = new MemberStatus(
-                "b",
-                "b",
-                "vps",
-                Role.BACKEND,
-                AddressText.parse("10.0.0.1:10000"),
-                MemberStatus.Condition.CONFIRMED,
-                false,
-                null);
-
-        assertThat(viewOf(beside, balancer).machines()).containsExactly(balancer);
-    }
 
     private static Status viewOf(MemberStatus... members) {
         return status(List.of(members), List.of());

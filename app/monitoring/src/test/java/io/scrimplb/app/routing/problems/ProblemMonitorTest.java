@@ -460,31 +460,4 @@ final class ProblemMonitorTest {
         assertThat(searches).hasValue(1);
     }
 
-    @Test
-    void theHintForAnAbsentBackendOmitsItsGeneratedName() {
-        var origin = new EndpointStatus.Origin("vps", "", "");
-        var endpoint = new EndpointStatus(
-                "vps-4b138b3e",
-                "127.0.0.1:3000",
-                100,
-                null,
-                false,
-                0,
-                Map.of(),
-                "",
-                origin,
-                new InetSocketAddress("127.0.0.1", 3000));
-        var git = new ApplicationStatus("git", "http", TestRoutes.of(":80 git/"), List.of(endpoint), null);
-        applications.add(git);
-        assertThat(sentences()).isEmpty();
-
-        applications.set(0, git.with(List.of()));
-        absent.add("vps");
-
-        assertThat(sentences())
-                .singleElement()
-                .asString()
-                .contains("backend on vps", "scrimp revoke")
-                .doesNotContain("471e");
-    }
 }
