@@ -1,6 +1,8 @@
 package io.scrimplb.app.agent;
 
+import io.scrimplb.app.agent.announce.ApplicationDocuments;
 import io.scrimplb.app.agent.announce.HostedApplications;
+import io.scrimplb.app.agent.api.ApplicationResources;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.cli.ApplicationCommands;
 import io.scrimplb.app.agent.cli.ConfirmCommand;
@@ -19,6 +21,7 @@ import io.scrimplb.app.routing.backend.BackendCore;
 import io.scrimplb.app.routing.balancer.BalancerCore;
 import io.scrimplb.app.routing.balancer.FeatureModule;
 import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Manages the applications on this machine: application files, containers, deploys, sleep and announcements. */
@@ -79,6 +82,10 @@ public final class AgentModule implements FeatureModule {
             balancer.opening().before(balancer.placements(), feature);
         }
         balancer.opening().before(balancer.placements(), own);
+        balancer.add(Feature.onOpen(context -> {
+            var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
+            context.addResources(ApplicationResources.of(hosted, Optional.of(documents)));
+        }));
         balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::goodbye));
         balancer.stopping().after(balancer.proxyShutdown(), hosted.local());
     }

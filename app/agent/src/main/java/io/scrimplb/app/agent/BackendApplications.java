@@ -64,7 +64,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
 
     @Override
     public void open(FeatureContext context) {
-        context.addResources(ApplicationResources.of(hosted));
+        context.addResources(ApplicationResources.of(hosted, Optional.empty()));
     }
 
     @Override

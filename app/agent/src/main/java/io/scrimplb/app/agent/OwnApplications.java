@@ -2,7 +2,6 @@ package io.scrimplb.app.agent;
 
 import io.scrimplb.app.agent.announce.Announcer;
 import io.scrimplb.app.agent.announce.HostedApplications;
-import io.scrimplb.app.agent.api.ApplicationResources;
 import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.config.AnnouncementCodec;
 import io.scrimplb.app.core.config.LoadedConfig;
@@ -99,7 +98,6 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public void open(FeatureContext context) {
         context.addListener(this);
-        context.addResources(ApplicationResources.of(hosted));
     }
 
     /**

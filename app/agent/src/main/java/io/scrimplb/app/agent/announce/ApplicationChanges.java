@@ -411,7 +411,7 @@ public final class ApplicationChanges implements MembershipEvents {
         return new Placement(served.number(), served.state(), served.urls(), notes, served.localHttps());
     }
 
-    private Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
+    synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
         return ask(new Inquiry(
                 ++lastNumber,
                 question,
@@ -507,15 +507,20 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
+        return Optional.of(finishRemoval(name));
+    }
+
+    /** Reopens the routes of an application whose definition was deleted, unless this process has another definition. */
+    synchronized List<String> finishRemoval(String name) {
         Optional<ValueOrigin> other = announcer.origin(name);
         if (other.isPresent()) {
-            return Optional.of(List.of(name + " is still defined in " + other.get()));
+            return List.of(name + " is still defined in " + other.get());
         }
         try {
-            return Optional.of(release(name).notes());
+            return release(name).notes();
         } catch (RefusedException e) {
-            return Optional.of(List.of(e.getMessage() + ". If " + name
-                    + " was protected, its routes answer 503 until you repeat this command"));
+            return List.of(e.getMessage() + ". If " + name
+                    + " was protected, its routes answer 503 until you repeat this command");
         }
     }
 

@@ -1,9 +1,11 @@
 package io.scrimplb.app.agent.api;
 
+import io.scrimplb.app.agent.announce.ApplicationDocuments;
 import io.scrimplb.app.agent.announce.HostedApplications;
 import io.scrimplb.app.core.admin.Resource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The admin API resources for the applications on this machine. Load balancers and backends provide the same resources.
@@ -11,10 +13,10 @@ import java.util.List;
 public final class ApplicationResources {
     private ApplicationResources() {}
 
-    public static List<Resource> of(HostedApplications host) {
+    public static List<Resource> of(HostedApplications host, Optional<ApplicationDocuments> documents) {
         List<Resource> resources = new ArrayList<>();
         resources.addAll(DrainResources.of(host::drains));
-        resources.addAll(LocalApplicationResources.of(host.changes()));
+        resources.addAll(LocalApplicationResources.of(host.changes(), documents));
         resources.addAll(DeployResources.of(host.deploys(), host.changes()));
         resources.addAll(new ConfirmationResources(host.containers()).resources());
         return resources;

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.announce.ApplicationChanges;
+import io.scrimplb.app.agent.announce.ApplicationDocuments;
+import io.scrimplb.app.agent.announce.ApplicationDocuments.Stored;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
@@ -11,6 +13,8 @@ import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.store.DocumentContent;
+import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.seed.io.JsonBinding;
@@ -18,11 +22,13 @@ import io.scrimplb.seed.io.JsonTrees;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements {@code /api/v1/local-applications}, which manages the applications on this machine. Thread-safe.
+ * Implements {@code /api/v1/local-applications}, which manages the applications on this machine. On a load
+ * balancer, it also changes the existing applications of the shared configuration. Thread-safe.
  *
  * <p>Adding or changing an application can expose any local port to the internet. For that reason, a cluster-wide API
  * token is not enough. The caller must be authorized to administer this process.
@@ -91,14 +97,16 @@ public final class LocalApplicationResources {
     public record Removed(String message, List<String> notes) {}
 
     private final ApplicationChanges changes;
+    private final Optional<ApplicationDocuments> documents;
     private final JsonTrees json = new JsonTrees();
 
-    private LocalApplicationResources(ApplicationChanges changes) {
+    private LocalApplicationResources(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
         this.changes = changes;
+        this.documents = documents;
     }
 
-    static List<Resource> of(ApplicationChanges changes) {
-        var resources = new LocalApplicationResources(changes);
+    static List<Resource> of(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
+        var resources = new LocalApplicationResources(changes, documents);
         return List.of(
                 new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
@@ -135,6 +143,17 @@ public final class LocalApplicationResources {
     private Reply show(AdminRequest request) throws RequestRefusedException {
         String name = request.variable("name");
         return answer(request, () -> {
+            Stored stored = document(name);
+            if (stored != null) {
+                return Reply.json(
+                        200,
+                        new Definition(
+                                name,
+                                stored.key().toString(),
+                                stored.content().toPrettyString() + "\n",
+                                Optional.of(stored.content()),
+                                stored.revision()));
+            }
             ApplicationFile file =
                     changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
             if (file == null) {
@@ -149,10 +168,15 @@ public final class LocalApplicationResources {
         return answer(request, () -> {
             AddRequest wanted = body(request, AddRequest.class, "{\"application\": \"NAME=PORT,DOMAIN\"}");
             ApplicationFlag flag = ApplicationFlag.parseChange(wanted.application());
-            return save(
-                    request,
-                    changes.plan(flag, wanted.settings().orElseGet(json::createObjectNode)),
-                    wanted.revision());
+            ObjectNode settings = wanted.settings().orElseGet(json::createObjectNode);
+            Stored stored = document(ApplicationVersion.nameIn(flag.name()));
+            return stored == null
+                    ? save(request, changes.plan(flag, settings), wanted.revision())
+                    : save(
+                            request,
+                            stored,
+                            ApplicationFile.changedKeys(stored.content(), flag, settings),
+                            wanted.revision());
         });
     }
 
@@ -160,6 +184,10 @@ public final class LocalApplicationResources {
         String name = request.variable("name");
         return answer(request, () -> {
             EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
+            Stored stored = document(name);
+            if (stored != null) {
+                return save(request, stored, DocumentContent.read(wanted.text()), wanted.revision());
+            }
             ApplicationFile file =
                     changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
             return file == null ? UNKNOWN : save(request, changes.plan(name, file, wanted.text()), wanted.revision());
@@ -183,20 +211,45 @@ public final class LocalApplicationResources {
                             + " or 'scrimp edit' there, as the user that runs the process or with sudo");
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
-            return Reply.text(
-                    412,
-                    change.before().path()
-                            + " was changed by someone else in the meantime, so your change was not saved; start"
-                            + " again from the current file");
+            return outdated(change.before().path().toString());
         }
         changes.check(change);
         if (request.isDryRun()) {
-            return Reply.jsonLine(200, json.createObjectNode().put("message", "valid; nothing was changed"));
+            return validated();
         }
         Placement served = changes.apply(change);
         String path = change.after().path().toString();
         log.info("{} saved the application {} in {}", request.caller().name(), change.name(), path);
         return Reply.json(200, new Added(change.replaces(), served.urls(), served.localHttps(), served.notes(), path));
+    }
+
+    private Reply save(AdminRequest request, Stored before, ObjectNode content, Optional<String> revision)
+            throws ApplicationChanges.RefusedException {
+        String place = before.key().toString();
+        if (revision.filter(seen -> !seen.equals(before.revision())).isPresent()) {
+            return outdated(place);
+        }
+        documents.orElseThrow().check(before, content);
+        if (request.isDryRun()) {
+            return validated();
+        }
+        Placement served =
+                documents.orElseThrow().apply(before, content, request.caller().name());
+        return Reply.json(200, new Added(Optional.empty(), served.urls(), served.localHttps(), served.notes(), place));
+    }
+
+    /** Returns an application's shared document, which takes precedence over a file, or null if there is none. */
+    private @Nullable Stored document(String name) {
+        return documents.flatMap(shared -> shared.find(name)).orElse(null);
+    }
+
+    private static Reply outdated(String place) {
+        return Reply.text(
+                412, place + " was changed by someone else in the meantime, so your change was not saved; start again");
+    }
+
+    private Reply validated() {
+        return Reply.jsonLine(200, json.createObjectNode().put("message", "valid; nothing was changed"));
     }
 
     @FunctionalInterface
@@ -224,7 +277,12 @@ public final class LocalApplicationResources {
             if (request.isDryRun()) {
                 return Reply.text(400, "nothing was changed; a removal does not support dry-run");
             }
-            Optional<List<String>> notes = changes.remove(name);
+            Stored stored = document(name);
+            Optional<List<String>> notes = stored == null
+                    ? changes.remove(name)
+                    : Optional.of(documents
+                            .orElseThrow()
+                            .remove(stored, request.caller().name()));
             if (notes.isEmpty()) {
                 return UNKNOWN;
             }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class AddOptions {
     private static final String FILTERS = "filters";
     private static final String FILES = "files";
-    private static final List<String> TARGETS = List.of("port", "application-port", "address", FILES);
+    private static final List<String> TARGETS = List.of("port", "application-port", "address", "addresses", FILES);
 
     /**
      * The order in which new filters are inserted. Address checks come before authentication, so that a blocked client

@@ -164,7 +164,7 @@ public record DefinitionCommands(CommandContext context) {
         }
         String advice = switch (definition.definedIn().get(0).kind()) {
             case LOCAL -> "change it there, and run: scrimp reload";
-            case DOCUMENT -> "change it in the console, or through the API";
+            case DOCUMENT -> "run this command on a load balancer";
             case MACHINE -> "run this command there";
             case LEASE -> "change it in the program that announces it through the API";
         };

@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.cli;
 
 import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.model.schema.DocumentParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,11 +18,11 @@ final class Draft {
     private final Path path;
 
     /**
-     * @param original the path of the real file. The copy has the same extension, so that the editor recognizes its
-     *     syntax
+     * @param original the path of the real file, or the name of a document. The extension of the copy tells the
+     *     editor its syntax
      */
     Draft(String original, String text) throws IOException {
-        path = Files.createTempFile("scrimp-", original.substring(original.lastIndexOf('.')));
+        path = Files.createTempFile("scrimp-", DocumentParser.isYaml(original) ? ".yaml" : ".json");
         Files.writeString(path, text);
     }
 

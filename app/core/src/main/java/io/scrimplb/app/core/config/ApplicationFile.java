@@ -164,7 +164,11 @@ public final class ApplicationFile {
             }
         }
         for (JsonPointer entry : entries) {
-            ObjectNode changes = changes(flag, editor.get(entry), isNew);
+            ObjectNode changes = changes(flag, editor.get(entry));
+            boolean hasVersion = ApplicationVersion.versionIn(flag.name()).isPresent();
+            if (nameOf(editor.get(entry)).equals(flag.name()) || !(isNew || hasVersion)) {
+                changes.remove(ApplicationSchema.NAME.name());
+            }
             changes.setAll(settings);
             for (Map.Entry<String, JsonNode> change : changes.properties()) {
                 JsonPointer key = entry.appendProperty(spelling(change.getKey(), editor.get(entry)));
@@ -178,17 +182,31 @@ public final class ApplicationFile {
         return withText(isNew ? DocumentEditor.yaml((ObjectNode) editor.get(JsonPointer.empty())) : editor.text());
     }
 
+    /** Returns a copy of one application's keys with the changes that {@link #with} would make to a file. */
+    public static ObjectNode changedKeys(ObjectNode keys, ApplicationFlag flag, ObjectNode settings) {
+        ObjectNode changed = keys.deepCopy();
+        ObjectNode changes = changes(flag, changed);
+        changes.remove(ApplicationSchema.NAME.name());
+        ApplicationVersion.versionIn(flag.name())
+                .ifPresent(version -> changes.put(ApplicationSchema.VERSION.name(), version));
+        changes.setAll(settings);
+        changes.forEachEntry((key, value) -> {
+            if (value.isNull()) {
+                changed.remove(spelling(key, keys));
+            } else {
+                changed.set(spelling(key, keys), value);
+            }
+        });
+        return changed;
+    }
+
     /**
      * Converts the command-line flag into the keys to change. A null value means that the key is removed.
      *
      * @param present the application's current entry in the file
      */
-    private ObjectNode changes(ApplicationFlag flag, JsonNode present, boolean isNew) {
+    private static ObjectNode changes(ApplicationFlag flag, JsonNode present) {
         ObjectNode changes = (ObjectNode) toJson(flag.toNode(ValueOrigin.DEFAULT));
-        boolean hasVersion = ApplicationVersion.versionIn(flag.name()).isPresent();
-        if (nameOf(present).equals(flag.name()) || !(isNew || hasVersion)) {
-            changes.remove(ApplicationSchema.NAME.name());
-        }
         if (flag.domains().isEmpty()) {
             changes.remove(ApplicationSchema.DOMAINS.name());
         } else if (flag.paths().isEmpty()) {

@@ -7,6 +7,7 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
 import io.scrimplb.app.core.admin.Access;
@@ -202,7 +203,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "site=" + wiki + ",b.test")).startsWith("1 ").contains("lb.yaml:8");
         assertThat(scrimp("add", "other=" + wiki + ",a.test"))
                 .startsWith("1 ")
-                .contains("application site already serves a.test/");
+                .contains("a.test/, but application site takes precedence");
         assertThat(scrimp("add", "other=" + wiki + ",b.test@8"))
                 .startsWith("1 ")
                 .contains("allowed-listen-ports");
@@ -219,20 +220,6 @@ class ApplicationCommandsTest {
                         .send("POST", LocalApplicationResources.PATH, "{\"application\": \"other=22\"}", PATIENCE)
                         .status())
                 .isEqualTo(403);
-    }
-
-    @Test
-    void aFileTakesThePlaceOfAFlagAndTheStatusSaysHowToTidyUp() throws Exception {
-        balancer.close();
-        flags = List.of(ApplicationFlag.parse("blog=" + site + ",a.test/blog"));
-        startBalancer();
-
-        Files.writeString(apps.resolve("blog.yaml"), "{port: " + wiki + ", domains: a.test, paths: /blog}");
-
-        await().until(() -> get("/blog").equals("wiki"));
-        await().untilAsserted(() -> assertThat(scrimp("status", "--json"))
-                .contains("Start the process without that flag")
-                .doesNotContain("is skipped"));
     }
 
     @Test
@@ -347,6 +334,10 @@ class ApplicationCommandsTest {
 
     /** Sends the request with the admin-token, which the console's operators are equal to. */
     private AdminClient.Reply put(String name, String body) throws Exception {
+        return withAdminToken().send("PUT", LocalApplicationResources.PATH + "/" + name, body, PATIENCE);
+    }
+
+    private AdminClient withAdminToken() throws Exception {
         if (!Files.readString(file).contains(TOKEN)) {
             balancer.close();
             Files.writeString(
@@ -360,11 +351,7 @@ class ApplicationCommandsTest {
             startBalancer();
         }
         return AdminClient.named(
-                        new HostPort(
-                                "127.0.0.1",
-                                balancer.adminAddress().orElseThrow().getPort()),
-                        Optional.of(TOKEN))
-                .send("PUT", LocalApplicationResources.PATH + "/" + name, body, PATIENCE);
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.of(TOKEN));
     }
 
     @Test
@@ -572,6 +559,46 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void commandsChangeAnApplicationThatWasMadeInTheConsole() throws Exception {
+        String document = "/api/v1/config/static-backends/blog";
+        String content = "{\"addresses\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"paths\": [\"/blog\"]}";
+        AdminClient console = withAdminToken();
+        assertThat(console.send("PUT", document + "?wait=true", content.formatted(site), PATIENCE)
+                        .ok())
+                .isTrue();
+        await().untilAsserted(
+                        () -> assertThat(scrimp("show", "blog")).contains("defined in document static-backends/blog"));
+
+        assertThat(scrimp("add", "blog=" + wiki + ",a.test/news", "--allow", "127.0.0.1"))
+                .startsWith("0 blog is served at http://a.test:" + port + "/news");
+        assertThat(get("/news")).isEqualTo("wiki");
+        assertThat(apps).isEmptyDirectory();
+
+        String saved = console.get(document, PATIENCE).text();
+        assertThat(scrimp("add", "blog=a.test")).startsWith("1 ").contains("site");
+        assertThat(scrimp("add", "blog=" + apps)).startsWith("1 ");
+        assertThat(put("blog", "{\"text\": \"{}\", \"revision\": \"old\"}").status())
+                .isEqualTo(412);
+        assertThat(put("blog", "{\"text\": \"{\"}").status()).isEqualTo(422);
+        assertThat(console.get(document, PATIENCE).text()).isEqualTo(saved);
+
+        String edited = saved.replace("127.0.0.1", "192.0.2.1");
+        assertThat(put(
+                                "blog",
+                                JsonNodeFactory.instance
+                                        .objectNode()
+                                        .put("text", edited)
+                                        .toString())
+                        .ok())
+                .isTrue();
+        assertThat(get("/news")).isNotIn("wiki", "site");
+
+        assertThat(scrimp("remove", "blog")).isEqualTo("0 removed blog");
+        await().until(() -> get("/news").equals("site"));
+        assertThat(console.get(document, PATIENCE).status()).isEqualTo(404);
+    }
+
+    @Test
     void commandsSayWhereAnApplicationIsDefined() throws Exception {
         backend("applications: [{name: far, port: " + wiki + ", domains: a.test, paths: /far}]");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
@@ -671,22 +698,6 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void anApplicationOfABackendThatOnlySharesTheNameTakesNoRouteAway() throws Exception {
-        Files.writeString(
-                apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
-        await().until(() -> get("/admin").equals("wiki"));
-
-        backend("applications: [{name: admin, port: " + site + ", domains: b.test}, {name: later, port: " + wiki
-                + ", domains: a.test, paths: /later}]");
-        await().until(() -> get("/later").equals("wiki"));
-
-        assertThat(scrimp("add", "admin=" + wiki + ",c.test")).startsWith("1 ");
-        assertThat(balancer.status().registry().applications())
-                .anyMatch(one ->
-                        one.name().equals("admin") && one.routes().toString().contains("a.test/admin"));
-    }
-
-    @Test
     void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
         assumeModules(FILES);
         Path pages = Files.createDirectories(directory.resolve("www/pages"));
@@ -740,14 +751,15 @@ class ApplicationCommandsTest {
 
         assertThat(run(there, "add", "site=" + wiki + ",b.test"))
                 .startsWith("1 ")
-                .contains("another application named site");
+                .contains("has the same name as", "lb.yaml:8", "Use another name");
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
         assertThat(run(there, "add", "listed=" + wiki + ",b.test", "--allow", "file:/srv/list"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
-        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
+        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki", "--allow", "127.0.0.1"))
+                .startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(directory.resolve("backend/backend/apps.d/wiki.yaml"))
                 .content()

@@ -194,19 +194,20 @@ const Health = ({ values, field }) => html`
       </div>`}
   </fieldset>`;
 
-function remove({ name, place }) {
+/** Only an owner's removal reopens the routes of a protected application. */
+function remove({ name, place }, { owner }) {
   change({
     title: `Remove ${name}?`, text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`, action: `Remove ${name}`, danger: true,
     step: () => ({
       method: 'DELETE', comment: `Remove ${name}`,
-      ...place === 'local' ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
+      ...owner ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
     }),
     onDone: () => { location.hash = '#/'; },
   });
 }
 
 function Form({ start, onCommand }) {
-  const { site } = useContext(Shared), isNew = !start.document, hashes = useRef(new Map()).current;
+  const { site, session } = useContext(Shared), isNew = !start.document, hashes = useRef(new Map()).current;
   const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
   const { name, place } = values, remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
@@ -263,7 +264,7 @@ function Form({ start, onCommand }) {
           <div class="buttons">
             <button class="main" disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
             <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
-            ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values)}>Remove…</button>`}
+            ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`}
           </div>
         <//>
         <${Card} title="Equivalent YAML">

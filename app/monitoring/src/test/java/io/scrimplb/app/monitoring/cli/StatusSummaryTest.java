@@ -117,7 +117,6 @@ class StatusSummaryTest {
         assertThat(viewOf(namesake, balancer).machines()).containsExactly(namesake, balancer);
     }
 
-
     private static Status viewOf(MemberStatus... members) {
         return status(List.of(members), List.of());
     }

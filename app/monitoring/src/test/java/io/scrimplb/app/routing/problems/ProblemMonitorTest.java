@@ -459,5 +459,4 @@ final class ProblemMonitorTest {
 
         assertThat(searches).hasValue(1);
     }
-
 }

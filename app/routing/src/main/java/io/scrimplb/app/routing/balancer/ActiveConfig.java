@@ -357,6 +357,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     @Override
     public boolean awaitInForce() {
+        // Static backends with host names reach the control loop only after their lookups.
+        staticApplications();
         return control.change(registry -> false)
                 .thenApply(status -> true)
                 .completeOnTimeout(false, RELOAD_SECONDS, TimeUnit.SECONDS)

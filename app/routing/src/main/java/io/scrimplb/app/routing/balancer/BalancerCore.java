@@ -302,7 +302,7 @@ public final class BalancerCore {
      */
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
-            to.addResources(new ConfigResources(Objects.requireNonNull(store), config, roster).resources());
+            to.addResources(new ConfigResources(store(), config, roster).resources());
             to.addResources(ProcessResources.of(new LogLevel()));
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(EffectiveConfigResources.of(
@@ -454,6 +454,11 @@ public final class BalancerCore {
     /** Returns the component that decides which members and API tokens are admitted. */
     public AccessControl access() {
         return access;
+    }
+
+    /** Returns the store of the shared configuration. It is not available before the features are opened. */
+    public ConfigStore store() {
+        return Objects.requireNonNull(store);
     }
 
     public StateDirectory state() {

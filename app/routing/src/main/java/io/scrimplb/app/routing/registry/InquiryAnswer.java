@@ -92,7 +92,8 @@ public record InquiryAnswer(Plan plan, Source asker) {
                 .anyMatch(known -> known.hasRoutesOf(wanted)
                         && Objects.equals(
                                 known.options().settings(), wanted.options().settings()));
-        if (!arrived) {
+        // A shared document is in effect before anybody asks, and may have inherited settings from the file.
+        if (!arrived && asker.kind() != Source.Kind.STATIC) {
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes =

@@ -16,6 +16,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -486,13 +487,17 @@ public final class Registry {
      * @return empty if the member has not announced yet
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
-        return answerTo(member).map(answer -> {
+        return answerTo(member).map(toMember -> {
             Announcement read = AnnouncementCodec.decode(
-                    new MemberDocument(0, inquiry.definition()), answer.asker().claims());
+                    new MemberDocument(0, inquiry.definition()),
+                    toMember.asker().claims());
             if (read.applications().isEmpty() || !read.refusals().isEmpty()) {
                 return new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), read.refusals());
             }
             Application wanted = read.applications().get(0);
+            boolean isDocument =
+                    member.role() == Role.LOAD_BALANCER && wanted.origin().kind() == Origin.Kind.DOCUMENT;
+            InquiryAnswer answer = isDocument ? new InquiryAnswer(plan(), staticSource(wanted)) : toMember;
             if (inquiry.question() == Inquiry.Question.SERVING) {
                 return answer.serving(inquiry.number(), wanted, isOpen);
             }
@@ -515,7 +520,7 @@ public final class Registry {
                 ? wanted.origin()
                 : replaced.get(0).application().origin();
         Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
-                .withOrigin(new Origin(Origin.Kind.FILE, origin.id(), Long.MAX_VALUE));
+                .withOrigin(new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE));
         definitions.removeAll(replaced);
         definitions.add(new Definition(saved, answer.asker()));
         return planFor(definitions);

@@ -182,7 +182,7 @@ public enum RegistryProblem implements ProblemCode {
                     + " cannot be asked to log in, so their connections are closed.",
             "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
-            "A condition tests cookies or passwords that a tenant's application is not allowed to"
+            "A condition tests cookies or passwords that a limited backend is not allowed to"
                     + " read, so clients get 503.",
             "Remove the condition on Cookie or Authorization.")),
     PLAIN_HTTP_ON_OTHER_PORT(ignored(
