@@ -282,7 +282,7 @@ final class ContainerWatcherTest {
     void aWrongLabelAffectsOnlyItsContainer() throws IOException {
         watch(web("web-1"), container("bad", "127.0.0.1", port, "scrimp.domians=bad.test"));
 
-        awaitAnnounced("bad?", "blog-web/web-1");
+        awaitAnnounced("blog-web/web-1");
         awaitProblem("container bad");
         assertThat(problems)
                 .singleElement()

@@ -267,13 +267,18 @@ final class ApplicationSchema {
         ApplicationOptions options = application.options();
         ObjectNode json = (ObjectNode) ConfigJson.toJson(options.settings().written());
         json.put(NAME.name(), application.name());
-        json.put(PROTOCOL.name(), application.protocol().label());
+        if (application.protocol() != ApplicationProtocol.HTTP) {
+            json.put(PROTOCOL.name(), application.protocol().label());
+        }
         json.put(LISTEN_PORT.name(), application.listenPort());
         json.put(APPLICATION_PORT.name(), application.hasPort() ? application.applicationPort() : null);
         json.put(VERSION.name(), application.version());
         json.put(WEIGHT.name(), application.weight());
         application.domains().forEach(json.putArray(DOMAINS.name())::add);
-        application.paths().forEach(json.putArray(PATHS.name())::add);
+        // A placeholder must name a route, so the default path is omitted only if there is a domain.
+        if (application.domains().isEmpty() || !application.paths().equals(List.of("/"))) {
+            application.paths().forEach(json.putArray(PATHS.name())::add);
+        }
         options.compatibleWith().forEach(json.putArray(RolloutSchema.COMPATIBLE_WITH.name())::add);
         ApplicationOptions.BackendTls tls = options.backendTls();
         if (tls != null) {

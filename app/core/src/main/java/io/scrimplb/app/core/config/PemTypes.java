@@ -88,8 +88,7 @@ public final class PemTypes {
             }
         } catch (PemException bad) {
             throw new BadValueException(
-                    "must be certificates in PEM format, starting with -----BEGIN CERTIFICATE-----, but "
-                            + bad.getMessage());
+                    "must be certificates in PEM format, not a file name; this text " + bad.getMessage());
         }
         throw new BadValueException("has more than " + MAX_CA_CHARS / 1024 + " KiB of certificates");
     });

@@ -238,13 +238,14 @@ class AnnouncementCodecTest {
 
     @Test
     void smallDefinitionsBeyondTheLimitAreLeftOut() {
-        List<Application> all =
-                IntStream.range(0, 6_000).mapToObj(i -> GOOD.withName("a" + i)).toList();
+        List<Application> all = IntStream.range(0, 1_000)
+                .mapToObj(i -> GOOD.withName("a" + i).withPaths(List.of("/" + "x".repeat(1_000))))
+                .toList();
 
         Announcement announcement = sent(new Announcement(1, null, all));
 
         assertThat(announcement.applications())
-                .hasSizeBetween(4_000, all.size() - 1)
+                .hasSizeBetween(800, all.size() - 1)
                 .noneMatch(Application::isClosed);
         assertThat(announcement.refusals()).hasSize(1);
     }

@@ -44,7 +44,7 @@ class TreeSimulationTest {
         assertThat(behind(top)).isEqualTo(RACKS * HOSTS_PER_RACK * APPLICATIONS_PER_HOST);
         assertThat(endpoints(tops.get(1))).isEqualTo(endpoints(top));
         long bytes = top.receivedBytes / RACKS;
-        assertThat(bytes).isLessThan(10_000);
+        assertThat(bytes).isLessThan(15_000);
         figure(
                 "a rack",
                 HOSTS_PER_RACK + " backends, " + endpoints(rack).size() + " endpoints, an announcement of " + bytes

@@ -10,6 +10,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -155,7 +156,11 @@ public final class SchemaReader {
     private static String shown(List<Object> list) {
         List<Object> elements = new ArrayList<>();
         for (Object element : Values.expandPresets(list)) {
-            elements.add(element instanceof Enum<?> constant ? ConfigNames.of(constant) : element);
+            if (element instanceof InetSocketAddress address) {
+                elements.add(new HostPort(address.getHostString(), address.getPort()));
+            } else {
+                elements.add(element instanceof Enum<?> constant ? ConfigNames.of(constant) : element);
+            }
         }
         return elements.toString();
     }
