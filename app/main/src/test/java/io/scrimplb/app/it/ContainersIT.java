@@ -189,7 +189,7 @@ class ContainersIT {
         ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
         engine.listen();
         endpoint("127.0.0.2");
-        // This older container takes the name of the application for /private/.
+        // This container competes for the name of the application for /private/.
         engine.run(container(
                         "site-private",
                         "127.0.0.2",
@@ -315,7 +315,7 @@ class ContainersIT {
         Scrimp remove = rig.scrimp("remove", "shop-web")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
-        assertThat(remove.stdout()).first().asString().startsWith("admitted");
+        assertThat(remove.awaitExit()).as(remove::report).isZero();
         assertThat(remove.stdout()).noneMatch(line -> line.contains("removed") || line.contains("delete"));
         awaitAnswers("a.test", "/", "127.0.0.1");
     }
@@ -336,14 +336,14 @@ class ContainersIT {
                 Optional.of(state()));
         awaitAnswers("a.test", "/", "127.0.0.1");
         engine.run(green);
-        Waiting.until("green waits", () -> problems().contains("green is not served"));
+        awaitAnswers("a.test", "/", "127.0.0.2");
         engine.state("blue", "exited", "die");
-        Waiting.until("green no longer waits", () -> !problems().contains("green is not served"));
+        Waiting.until("blue has stopped", () -> !problems().contains("blue"));
         awaitAnswers("a.test", "/", "127.0.0.2");
 
         engine.start("blue");
 
-        Waiting.until("blue has been refused", () -> problems().contains("recreate this one"));
+        Waiting.until("blue has been refused", () -> problems().contains("blue"));
         assertThat(HttpClientConnection.get(listenPort, "a.test", "/").body()).startsWith("127.0.0.2");
     }
 

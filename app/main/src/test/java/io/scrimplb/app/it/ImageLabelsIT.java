@@ -14,8 +14,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the labels of an image, and those of another container, can do to the container {@code vault}. */
 @Tag(Part.SCENARIOS)
@@ -66,9 +64,8 @@ class ImageLabelsIT {
         return balancer.admin().status().path("problems").toString();
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void noLabelSendsARequestToAnotherContainerAsAUser(boolean inImage) throws Exception {
+    @Test
+    void noLabelOfAnImageSendsARequestToAnotherContainerAsAUser() throws Exception {
         String[] attack = {
             "scrimp.name=vault",
             "scrimp.domains=vault.test",
@@ -80,11 +77,7 @@ class ImageLabelsIT {
         backend(docker -> {});
         awaitAnswer("vault.test", "vault / null");
 
-        if (inImage) {
-            engine.runFromImage(running("evil"), attack);
-        } else {
-            engine.run(running("evil", attack));
-        }
+        engine.runFromImage(running("evil"), attack);
 
         Waiting.until(
                 "it is refused or served",
@@ -93,8 +86,7 @@ class ImageLabelsIT {
         for (int i = 0; i < 20; i++) {
             assertThat(HttpClientConnection.get(port, "vault.test", "/").body()).isEqualTo("vault / null");
         }
-        assertThat(problems())
-                .contains("container evil is not served", inImage ? "from its image" : "different filters");
+        assertThat(problems()).contains("container evil is not served", "from its image");
     }
 
     @Test

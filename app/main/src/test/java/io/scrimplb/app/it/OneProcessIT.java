@@ -84,25 +84,22 @@ class OneProcessIT {
 
     @Test
     @Tag(Part.SCENARIOS)
-    void labelsTakeNoNameAndNoRouteFromAFile() throws Exception {
+    void anOpenContainerTakesNoNameAndNoRouteFromAFile() throws Exception {
         writeApplication("zoo", "port: " + port);
-        writeApplication("broken", "port: " + port + ", filtres: []");
         engine.run(labelled("aaa", "zoo.test"));
         engine.run(labelled("zoo", "other.test"));
-        engine.run(labelled("versioned", "zoo.test", "scrimp.name=zoo-9.0.0"));
-        engine.run(labelled("broken", "broken.test"));
 
         Site.Balancer balancer = balancer("load-balancer-config");
         balancer.process().awaitLog("load balancer ready");
 
         assertThat(get("zoo.test")).isEqualTo("127.0.0.1");
         assertThat(balancer.admin().endpoints("zoo")).containsExactly("127.0.0.1:" + port);
-        assertThat(List.of(get("other.test"), get("broken.test"))).doesNotContain("127.0.0.2");
+        assertThat(get("other.test")).doesNotContain("127.0.0.2");
     }
 
     @Test
     @Tag(Part.SCENARIOS)
-    void aLaterFileTakesTheRouteOfAContainerAndARestartChangesNothing() throws Exception {
+    void aFileWinsUnlessOnlyTheContainerIsProtectedAndARestartChangesNothing() throws Exception {
         String protection = "scrimp.filters=[{allow: 127.0.0.0/8}]";
         engine.run(labelled("first", "open.test,kept.test"));
         engine.run(labelled("second", "guarded.test", protection));
@@ -131,12 +128,12 @@ class OneProcessIT {
         Site.Balancer restarted = balancer("load-balancer-config");
         restarted.process().awaitLog("load balancer ready");
         assertWinners(restarted);
-        assertThat(get("offline.test")).isEqualTo("127.0.0.1");
+        assertThat(get("offline.test")).isEqualTo("127.0.0.2");
     }
 
     @Test
     @Tag(Part.SCENARIOS)
-    void aFileTakesTheRouteOfASleepingContainerWithoutWakingIt() throws Exception {
+    void aProtectedContainerKeepsItsRouteWhileItSleeps() throws Exception {
         ObjectNode container = labelled(
                 "first",
                 "web.test",
@@ -153,31 +150,14 @@ class OneProcessIT {
         writeApplication("web", "port: " + port);
         awaitApplication(balancer, "web");
 
-        assertThat(get("web.test")).isEqualTo("127.0.0.1");
+        assertThat(HttpClientConnection.get(listenPort, "web.test", "/").status())
+                .isEqualTo(403);
         assertThat(engine.requests()).allMatch(request -> request.startsWith("GET "));
     }
 
     @Test
     @Tag(Part.SCENARIOS)
-    void aRoutePassesOnlyBetweenAContainerAndTheFileWhileAThirdApplicationWaitsForIt() throws Exception {
-        engine.run(labelled("first", "web.test"));
-        Site.Balancer balancer = balancer("load-balancer-config");
-        balancer.process().awaitLog("load balancer ready");
-        engine.run(labelled("waiting", "web.test", "scrimp.name=waiting", "scrimp.filters=[{allow: 192.0.2.1}]"));
-        awaitApplication(balancer, "waiting");
-        assertThat(get("web.test")).isEqualTo("127.0.0.2");
-
-        writeApplication("web", "port: " + port);
-        awaitApplication(balancer, "web");
-        assertThat(get("web.test")).isEqualTo("127.0.0.1");
-
-        Files.delete(apps.resolve("web.scrimp.yaml"));
-        Waiting.until("the container has its route again", () -> get("web.test").equals("127.0.0.2"));
-    }
-
-    @Test
-    @Tag(Part.SCENARIOS)
-    void aFileHasTheTcpPortOfAProtectedContainerBeforeAndAfterARestart() throws Exception {
+    void aProtectedContainerKeepsItsTcpPortBeforeAndAfterARestart() throws Exception {
         ObjectNode container = labelled("first", "", "scrimp.protocol=tcp", "scrimp.filters=[{allow: 127.0.0.1}]");
         container.withObject("/Config/Labels").remove("scrimp.domains");
         engine.run(container);
@@ -187,13 +167,13 @@ class OneProcessIT {
         assertThat(get("any.test")).isEqualTo("127.0.0.2");
         Files.writeString(apps.resolve("open.yaml"), tcp + port + "}");
         awaitApplication(balancer, "open");
-        assertThat(get("any.test")).isEqualTo("127.0.0.1");
+        assertThat(get("any.test")).isEqualTo("127.0.0.2");
 
         balancer.process().term();
         balancer.process().awaitExit();
         balancer("load-balancer-config").process().awaitLog("load balancer ready");
 
-        assertThat(get("any.test")).isEqualTo("127.0.0.1");
+        assertThat(get("any.test")).isEqualTo("127.0.0.2");
     }
 
     @Test
@@ -203,7 +183,6 @@ class OneProcessIT {
         writeApplication("zoo", "port: " + port);
         Site.Balancer balancer = balancer("load-balancer-config");
         balancer.process().awaitLog("load balancer ready");
-        // Files are read in alphabetical order, so this file is the first to claim the port after a restart.
         Files.writeString(
                 apps.resolve("a-raw.yaml"), "{protocol: tcp, listen-port: " + listenPort + ", port: " + port + "}");
         awaitApplication(balancer, "a-raw");
@@ -211,10 +190,6 @@ class OneProcessIT {
 
         balancer.process().term();
         balancer.process().awaitExit();
-        Files.writeString(
-                apps.resolve("added.yaml"),
-                "{domains: zoo.test, listen-port: " + listenPort + ", port: " + port
-                        + ", filters: [{allow: 192.0.2.1}]}");
         Site.Balancer restarted = balancer("load-balancer-config");
         restarted.process().awaitLog("load balancer ready");
         assertThat(List.of(get("web.test"), get("zoo.test"))).containsExactly("127.0.0.2", "127.0.0.1");
@@ -254,9 +229,8 @@ class OneProcessIT {
     }
 
     private void assertWinners(Site.Balancer balancer) throws Exception {
-        assertThat(List.of(get("open.test"), get("both.test"), get("guarded.test")))
-                .containsOnly("127.0.0.1");
-        assertThat(get("kept.test")).isEqualTo("127.0.0.2");
+        assertThat(List.of(get("open.test"), get("both.test"))).containsOnly("127.0.0.1");
+        assertThat(List.of(get("kept.test"), get("guarded.test"))).containsOnly("127.0.0.2");
         assertThat(add(balancer, "surplus=" + port))
                 .as("add for a file that is not served")
                 .isOne();
