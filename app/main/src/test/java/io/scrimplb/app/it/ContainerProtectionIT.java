@@ -157,7 +157,8 @@ class ContainerProtectionIT {
         Waiting.routed(listenPort, "a.test", "blog");
         Waiting.until(
                 "the backend is saved",
-                () -> Files.readString(directory.resolve("state/cluster/backends.json")).contains("blog-web"));
+                () -> Files.readString(directory.resolve("state/cluster/backends.json"))
+                        .contains("blog-web"));
 
         balancer.process().kill();
         backend.kill();

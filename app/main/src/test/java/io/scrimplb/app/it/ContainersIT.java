@@ -308,7 +308,7 @@ class ContainersIT {
 
         Waiting.until(
                 "the load balancer has decided about the older container",
-                () -> problems().contains("scrimp remove shop-web")
+                () -> problems().contains("scrimp remove")
                         || !balancer.admin().endpoints("shop-web").isEmpty());
         assertThat(balancer.admin().endpoints("shop-web")).isEmpty();
 

@@ -176,23 +176,7 @@ public final class SavedBackends {
         }
         return backends(document, Duration.ZERO).stream()
                 .filter(backend -> backend.facts().claims().unlimited() || cluster.keepsTokensOf(mark))
-                .map(SavedBackends::withoutContainerAddresses)
                 .toList();
-    }
-
-    /** After a reboot, the engine may give a container's address or published port to another container. */
-    private static SavedBackend withoutContainerAddresses(SavedBackend backend) {
-        Announcement saved = backend.announcement();
-        List<Application> applications = saved.applications().stream()
-                .map(application -> application.isContainer() && application.hasPort() && !application.isStopped()
-                        ? application.at(Application.NO_PORT, NamedEndpoint.of(application.endpointName(), null))
-                        : application)
-                .toList();
-        return new SavedBackend(
-                backend.member(),
-                saved.via(saved.advertiseAddress(), applications, saved.tunnel()),
-                backend.facts(),
-                backend.lastSeen());
     }
 
     /** @param shift the offset that converts the document's timestamps from its writer's clock to ours */

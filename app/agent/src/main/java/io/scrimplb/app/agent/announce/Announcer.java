@@ -81,9 +81,6 @@ public final class Announcer implements Feature, MembershipEvents {
      */
     private Map<String, InetAddress> unusual = Map.of();
 
-    /** The file or container that defines each application, by name. */
-    private Map<String, String> definedIn = Map.of();
-
     private Runnable announced = () -> {};
     private boolean started;
     private boolean measuring;
@@ -118,21 +115,30 @@ public final class Announcer implements Feature, MembershipEvents {
         context.addProblems(offered::problems);
         offered.followHosts(this::announce);
         for (ApplicationSource source : sources) {
-            source.start(contents -> sourceChanged(offered.update(source.name(), contents)));
+            source.start(contents -> {
+                if (offered.update(source.name(), contents)) {
+                    announce();
+                }
+            });
         }
     }
 
-    /** Sends a new announcement if the applications have changed or a definition has moved to another file. */
-    private synchronized void sourceChanged(boolean applicationsChanged) {
-        Map<String, String> before = definedIn;
-        definedIn = new HashMap<>();
-        for (String name : offered.defined().keySet()) {
-            Optional<ValueOrigin> origin = origin(name);
-            definedIn.put(name, origin.isPresent() ? origin.get().toString() : before.getOrDefault(name, ""));
-        }
-        if (applicationsChanged || !definedIn.equals(before)) {
-            announce();
-        }
+    /** Returns the container, file or flag that defines an endpoint, for messages. */
+    private String placeOf(Application application) {
+        return switch (application.origin().kind()) {
+            case CONTAINER ->
+                new ValueOrigin.Container(
+                                application.isStopped() ? application.origin().id() : application.endpointName())
+                        .toString();
+            case FILE -> application.origin().id();
+            default ->
+                sources.stream()
+                        .filter(ConfiguredApplications.class::isInstance)
+                        .flatMap(source -> source.origin(application.name()).stream())
+                        .map(ValueOrigin::toString)
+                        .findFirst()
+                        .orElse("");
+        };
     }
 
     /** Returns the current announcement. */
@@ -330,8 +336,7 @@ public final class Announcer implements Feature, MembershipEvents {
             if (conditions.isDrained(plain.name())) {
                 drained.add(plain.name());
             }
-            Application application =
-                    plain.withOptions(plain.options().withDefinedIn(definedIn.getOrDefault(plain.name(), "")));
+            Application application = plain.withOptions(plain.options().withDefinedIn(placeOf(plain)));
             InetAddress place =
                     addresses.areReachedDirectly(next.tunnel()) ? unusual.get(application.identity()) : null;
             described.add(application);
