@@ -312,11 +312,13 @@ class ContainersIT {
                         || !balancer.admin().endpoints("shop-web").isEmpty());
         assertThat(balancer.admin().endpoints("shop-web")).isEmpty();
 
-        Scrimp remove = rig.scrimp("remove", "shop-web")
+        String url = "http://a.test:" + listenPort + "/";
+        assertThat(problems()).contains("scrimp remove " + url);
+        Scrimp remove = rig.scrimp("remove", url)
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
         assertThat(remove.awaitExit()).as(remove::report).isZero();
-        assertThat(remove.stdout()).noneMatch(line -> line.contains("removed") || line.contains("delete"));
+        assertThat(remove.stdout()).noneMatch(line -> line.contains("removed shop-web") || line.contains("delete"));
         awaitAnswers("a.test", "/", "127.0.0.1");
     }
 

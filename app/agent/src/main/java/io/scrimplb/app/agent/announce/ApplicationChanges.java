@@ -495,6 +495,14 @@ public final class ApplicationChanges implements MembershipEvents {
      * @return one-line notes for the user, or empty if there was nothing to remove
      */
     public synchronized Optional<List<String>> remove(String name) throws RefusedException {
+        // A container is still reported for a while after its deletion, which must not delay reopening its routes.
+        List<Application> endpoints = announcer.defined().getOrDefault(name, List.of());
+        if (!endpoints.isEmpty() && endpoints.stream().allMatch(OfferedApplications::isIdleContainer)) {
+            Placement answer = release(name);
+            if (answer.state() == Placement.State.RELEASED) {
+                return Optional.of(answer.notes());
+            }
+        }
         Optional<ApplicationFile> home = file(name);
         if (home.isEmpty()) {
             return Optional.of(release(name))

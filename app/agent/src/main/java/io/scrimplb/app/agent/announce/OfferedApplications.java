@@ -212,7 +212,8 @@ final class OfferedApplications {
         return byName;
     }
 
-    private static boolean isIdleContainer(Application definition) {
+    /** Returns whether the definition belongs to a container that is stopped, not ready, or recently deleted. */
+    static boolean isIdleContainer(Application definition) {
         return definition.isContainer() && !definition.hasPort();
     }
 
