@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
@@ -131,5 +132,14 @@ final class ApplicationAddressesTest {
         Application successor = web.at(80, NamedEndpoint.of("other", "172.17.0.2"));
         addresses.announced(new Announcement(3, null, List.of(successor), false, TunnelMode.ON), own);
         assertThat(addresses.offered(new TunnelTarget(number, 80))).isEmpty();
+    }
+
+    @Test
+    void aContainerThatReusesANameAndAnAddressGetsAnotherTunnelAddress() {
+        Application web = Application.named("web").withPort(80).withHost("172.17.0.2");
+        Application before = web.withOrigin(new Origin(Origin.Kind.CONTAINER, "web", 1));
+        Application after = web.withOrigin(new Origin(Origin.Kind.CONTAINER, "web", 2));
+
+        assertThat(ApplicationAddresses.hostNumber(after)).isNotEqualTo(ApplicationAddresses.hostNumber(before));
     }
 }
