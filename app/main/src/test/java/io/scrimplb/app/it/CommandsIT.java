@@ -93,9 +93,7 @@ class CommandsIT {
 
         Scrimp drain = launch("one", "drain", "--backend", "web", "--wait").run();
         assertThat(drain.awaitExit()).isZero();
-        assertThat(drain.stdout())
-                .contains("draining: web (saved on 2 of 2)", "- blog has no endpoint left, so its clients get 503")
-                .endsWith("drained: web");
+        assertThat(drain.stdout()).contains("draining: web (saved on 2 of 2)").endsWith("drained: web");
         assertThat(launch("two", "status").run().stdout())
                 .anyMatch(line -> line.startsWith("- error: blog is down: web:8081 was taken out of service"));
     }

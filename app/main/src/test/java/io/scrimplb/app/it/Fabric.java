@@ -197,11 +197,6 @@ final class Fabric implements AutoCloseable {
         ip("-n", name(host), "route", "replace", "default", "dev", "eth0");
     }
 
-    /** From now on other hosts get no answer from a port of this one, as behind a firewall that drops their packets. */
-    void block(String host, int port) throws IOException, InterruptedException {
-        ip("-n", name(host), "rule", "add", "priority", "100", "ipproto", "tcp", "sport", "" + port, "blackhole");
-    }
-
     /** Limits the rate at which a host receives, for example to {@code 20mbit}. */
     void limitDownloads(String host, String rate) throws IOException, InterruptedException {
         output(

@@ -229,7 +229,7 @@ final class AdminHandler {
                             line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));
             return headers;
         }
-        for (String name : List.of("accept", "accept-encoding")) {
+        for (String name : List.of("accept-encoding")) {
             String value = request.headers().get(name);
             if (value != null && value.length() <= MAX_HEADER_CHARS) {
                 headers.put(name, value);

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param variables the decoded path variables, by name
  * @param query the decoded query parameters
  * @param ifMatch the value of the {@code If-Match} header
- * @param headers normally only {@code accept} and {@code accept-encoding}. For console logins,
+ * @param headers normally only {@code accept-encoding}. For console logins,
  *     all headers are included
  * @param client the client's address
  */
