@@ -302,8 +302,10 @@ public final class MemoryLedger {
 
     private void evict(Sweepable holder, Area area, long nowNanos) {
         Channel channel = holder.clientChannel();
-        if (holder.isBusy() && booked[area.ordinal()] > budget.share(area)) {
-            throttled.add(ClientAddresses.clientKey(channel), nowNanos);
+        if (holder.isBusy()
+                && booked[area.ordinal()] > budget.share(area)
+                && holder.memoryOwner() instanceof Long client) {
+            throttled.add(client, nowNanos);
         }
         if (channel != null && mayLog(nowNanos)) {
             log.warn(
