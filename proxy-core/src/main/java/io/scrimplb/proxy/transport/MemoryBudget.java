@@ -51,6 +51,7 @@ public final class MemoryBudget {
     private final LongAdder evicted = new LongAdder();
     private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
 
+    private final PenalizedClients throttled = new PenalizedClients();
     private final int loops;
     private @Nullable WindowLender lender;
     private volatile long reservedHeapBytes;
@@ -187,6 +188,11 @@ public final class MemoryBudget {
     /** Returns whether a shortage of connections has just been reported. */
     public boolean lacksConnections(long nowNanos) {
         return nowNanos - shortageEndNanos < 0;
+    }
+
+    /** Returns the clients that any event loop has just evicted. */
+    PenalizedClients throttled() {
+        return throttled;
     }
 
     void countEviction() {

@@ -65,7 +65,7 @@ public final class MemoryLedger {
     private final ChannelHandler enforcer = new Enforcer();
     private final AtomicBoolean auditScheduled = new AtomicBoolean();
 
-    private final PenalizedClients throttled = new PenalizedClients();
+    private final PenalizedClients throttled;
 
     /** The memory use that this loop has reported to the shared budget, in bytes, indexed by {@code Area} ordinal. */
     private final long[] booked = new long[Area.values().length];
@@ -94,6 +94,7 @@ public final class MemoryLedger {
     MemoryLedger(Loop loop, MemoryBudget budget) {
         this.loop = loop;
         this.budget = budget;
+        this.throttled = budget.throttled();
         planNextAudit();
     }
 
