@@ -79,7 +79,7 @@ public final class ResponderListener {
             protected void initChannel(Channel channel) {
                 // A connection's memory is normally charged to the client's address. Here every client is a load
                 // balancer, so charge the memory to the site being served instead.
-                ClientAddresses.setMemoryOwner(channel, responder);
+                ClientAddresses.setMemoryOwner(channel, () -> responder);
                 channel.config().setWriteBufferWaterMark(WATER_MARK);
                 h1.loop.memory().watch(channel);
                 channel.pipeline().addLast(new H1ClientConnection(h1, new ListenerHandle(counters, responder), null));

@@ -5,6 +5,7 @@ import io.netty.util.AttributeKey;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ public record ClientAddresses(
 
     private static final AttributeKey<ProxyHeader> HEADER = AttributeKey.valueOf(ClientAddresses.class, "header");
 
-    private static final AttributeKey<Object> OWNER = AttributeKey.valueOf(ClientAddresses.class, "owner");
+    private static final AttributeKey<Supplier<Object>> OWNER = AttributeKey.valueOf(ClientAddresses.class, "owner");
 
     /**
      * Returns the addresses of a client channel. Must be called on its event loop, and the first call must occur while
@@ -84,16 +85,18 @@ public record ClientAddresses(
      * Attributes a channel's memory to {@code owner} instead of to its client. When memory runs out, the owner that uses
      * the most loses connections first.
      */
-    public static void setMemoryOwner(Channel channel, Object owner) {
+    public static void setMemoryOwner(Channel channel, Supplier<Object> owner) {
         channel.attr(OWNER).set(owner);
     }
 
     /**
-     * Returns the key under which a channel's memory use is counted. This is the object passed to {@code
+     * Returns the key under which a channel's memory use is counted. This is the object supplied to {@code
      * setMemoryOwner}, if any, and otherwise a key derived from the client's address.
      */
     static Object memoryOwner(@Nullable Channel channel) {
-        return channel != null && channel.hasAttr(OWNER) ? channel.attr(OWNER).get() : clientKey(channel);
+        return channel != null && channel.hasAttr(OWNER)
+                ? channel.attr(OWNER).get().get()
+                : clientKey(channel);
     }
 
     /** The client's address for a log line. */

@@ -83,7 +83,7 @@ final class EvictionOrder {
         for (Entry entry : entries.values()) {
             entry.weigh(area, nowNanos);
             if (entry.bytes > 0) {
-                Client client = clients.computeIfAbsent(entry.client, key -> new Client());
+                Client client = clients.computeIfAbsent(entry.holder.memoryOwner(), key -> new Client());
                 client.connections.add(entry);
                 client.bytes += entry.bytes;
                 all += entry.bytes;
@@ -121,7 +121,7 @@ final class EvictionOrder {
         Sweepable largest = victim;
         long largestBytes = 0;
         for (Entry entry : entries.values()) {
-            if (entry.bytes > largestBytes && entry.client.equals(owner) && entry.holder.isBusy()) {
+            if (entry.bytes > largestBytes && entry.holder.memoryOwner().equals(owner) && entry.holder.isBusy()) {
                 largest = entry.holder;
                 largestBytes = entry.bytes;
             }
@@ -137,7 +137,6 @@ final class EvictionOrder {
     /** One connection's statistics, used to decide which connections to close first. */
     private static final class Entry {
         final Sweepable holder;
-        final Object client;
         long mark;
         long progressNanos;
 
@@ -151,7 +150,6 @@ final class EvictionOrder {
 
         Entry(Sweepable holder, long nowNanos) {
             this.holder = holder;
-            this.client = holder.memoryOwner();
             this.progressNanos = nowNanos;
             this.emptyNanos = nowNanos;
         }

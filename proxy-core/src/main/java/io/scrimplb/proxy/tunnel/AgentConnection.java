@@ -8,6 +8,7 @@ import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FailedWrites;
@@ -254,6 +255,7 @@ final class AgentConnection extends TunnelConnection {
     private void join(WireStream stream, Channel application, InetSocketAddress address) {
         StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
+        ClientAddresses.setMemoryOwner(client, () -> stream.clientNumber);
         client.confirmReuseIf(() -> application.isActive() && loop.unreadInput().isAbsent(application));
         // Nothing handles input until the ByteRelay below starts, so pause reading until then. Also keep each channel
         // open if its peer finishes sending, because data may still have to flow the other way.

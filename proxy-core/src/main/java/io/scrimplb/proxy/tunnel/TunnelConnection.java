@@ -186,6 +186,14 @@ abstract class TunnelConnection {
         return stream;
     }
 
+    /** Tells the backend whom a stream serves, unless it knows that already. */
+    final void nameClient(WireStream stream, int number) {
+        if (!backend && stream.clientNumber != number) {
+            stream.clientNumber = number;
+            writer.client(stream.id, number);
+        }
+    }
+
     final void abort(WireStream stream) {
         // The error code tells the peer what to do with the data that it has buffered. A backend sends CONNECT_ERROR
         // ("deliver it"), because the application's last bytes may still be useful to the client. A load balancer sends
@@ -395,14 +403,16 @@ abstract class TunnelConnection {
         public void onUnknownFrame(
                 ChannelHandlerContext ctx, byte type, int streamId, Http2Flags flags, ByteBuf payload) {
             WireStream stream = streams.get(streamId);
-            int bytes = payload.readableBytes() == Integer.BYTES ? payload.readInt() : 0;
-            if (stream == null || bytes <= 0) {
+            if (stream == null || payload.readableBytes() != Integer.BYTES) {
                 return;
             }
-            if (type == TunnelWriter.RECALL_CREDIT) {
-                stream.returnCredit(bytes);
-            } else if (type == TunnelWriter.RETURN_CREDIT) {
-                stream.creditReturned(bytes);
+            int value = payload.readInt();
+            if (type == TunnelWriter.CLIENT && backend) {
+                stream.clientNumber = value;
+            } else if (type == TunnelWriter.RECALL_CREDIT && value > 0) {
+                stream.returnCredit(value);
+            } else if (type == TunnelWriter.RETURN_CREDIT && value > 0) {
+                stream.creditReturned(value);
             }
         }
 

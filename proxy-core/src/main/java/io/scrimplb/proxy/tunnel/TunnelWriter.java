@@ -52,6 +52,12 @@ final class TunnelWriter {
     /** The answer to {@link #RECALL_CREDIT}, which states how many bytes of credit were given up. */
     static final byte RETURN_CREDIT = (byte) 0xf1;
 
+    /**
+     * A custom frame type with a number that stands for the client of a large response. A backend that runs out of memory
+     * needs it to find the client that holds the most.
+     */
+    static final byte CLIENT = (byte) 0xf2;
+
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
     private final Channel channel;
@@ -127,6 +133,10 @@ final class TunnelWriter {
     /** @param type {@link #RECALL_CREDIT} or {@link #RETURN_CREDIT} */
     void credit(byte type, int streamId, int bytes) {
         Http2Frames.begin(control(), Integer.BYTES, type, 0, streamId).writeInt(bytes);
+    }
+
+    void client(int streamId, int client) {
+        Http2Frames.begin(control(), Integer.BYTES, CLIENT, 0, streamId).writeInt(client);
     }
 
     void ping(long data) {

@@ -32,6 +32,9 @@ final class WireStream {
     @Nullable
     InetSocketAddress application;
 
+    /** The number in the last {@link TunnelWriter#CLIENT} frame of this stream, or 0 if there has been none. */
+    int clientNumber;
+
     /** Whether this stream is in the round-robin queue of the {@link TunnelWriter}. */
     boolean scheduled;
 
@@ -181,6 +184,9 @@ final class WireStream {
     /** Records that received bytes have been consumed on behalf of a client, and lets the peer send more. */
     void read(int bytes, long client) {
         if (window != null) {
+            if (!closed) {
+                connection.nameClient(this, Long.hashCode(client));
+            }
             window.setClient(client);
             window.consumed(bytes, closed || inputEnded ? 0 : Long.MAX_VALUE);
             grantCredit(window);

@@ -198,6 +198,7 @@ class ZeroWindowIT {
         Socket paused = rig.closing(new Socket(InetAddress.getLoopbackAddress(), port));
         paused.setSoTimeout(PATIENCE_MILLIS);
         paused.getOutputStream().write(LARGE_REQUEST);
+        paused.getInputStream().skipNBytes(SLOW_READ_BYTES);
         ScheduledExecutorService attacker = Executors.newSingleThreadScheduledExecutor();
         rig.closing((AutoCloseable) attacker::shutdownNow);
         Future<?> attacking = attacker.scheduleWithFixedDelay(
@@ -221,7 +222,9 @@ class ZeroWindowIT {
                 "peak %d MB, median %d MB, %d of %d other requests served"
                         .formatted(Collections.max(samples) / MB, median / MB, served, asked));
         assertThat(served).isGreaterThanOrEqualTo(asked - asked / 100);
-        assertThat(skips(paused, LARGE)).as("the paused download continues").isTrue();
+        assertThat(skips(paused, LARGE - SLOW_READ_BYTES))
+                .as("the paused download continues")
+                .isTrue();
         assertThat(balancer.stderr()).noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
         return median;
     }
