@@ -359,7 +359,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             proved = () -> unproved.remove(id);
         }
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
-        if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
+        if (hasRoom(loop)
+                && handshakes.admits(first.sender().getAddress())
+                && port.admission().enter(connection, loop)
+                && port.retain()) {
             var addresses = new ProvedAddresses(amplification, connection);
             connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {

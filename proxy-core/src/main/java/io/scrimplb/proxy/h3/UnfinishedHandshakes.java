@@ -1,8 +1,10 @@
 package io.scrimplb.proxy.h3;
 
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -24,6 +26,10 @@ final class UnfinishedHandshakes {
     /** Handshake input between two checks. It can start seven handshakes. */
     private static final int INTERVAL_BYTES = 8 * 1024;
 
+    private static final long LARGEST_HANDSHAKE_BYTES = Footprint.QUIC
+            + Footprint.QUIC_HANDSHAKE
+            + Footprint.ofHandshakeInput(H3ClientConnection.MAX_HANDSHAKE_BYTES);
+
     private final Loop loop;
     private int uncheckedBytes;
 
@@ -40,18 +46,40 @@ final class UnfinishedHandshakes {
         }
     }
 
-    private void enforce() {
+    /**
+     * Returns whether a client may begin a handshake. If that might only displace another of the client's handshakes,
+     * refusing it saves the key exchange.
+     */
+    boolean admits(InetAddress client) {
+        Map<Long, List<H3ClientConnection>> byClient = byClient();
+        long own = heapBytes(byClient.getOrDefault(ClientAddresses.clientKey(client), List.of()));
+        return own == 0
+                || excessBytes(byClient) + LARGEST_HANDSHAKE_BYTES <= 0
+                || byClient.values().stream().anyMatch(other -> heapBytes(other) > own);
+    }
+
+    private Map<Long, List<H3ClientConnection>> byClient() {
         Map<Long, List<H3ClientConnection>> byClient = new HashMap<>();
-        long excess = -loop.memory().budget().share(Area.HEAP) / BUDGET_DIVISOR;
         for (H3ClientConnection connection : H3ClientConnection.allOn(loop)) {
-            connection.measureHandshake();
             if (connection.isInHandshake()) {
-                byClient.computeIfAbsent(
-                                ClientAddresses.clientKey(connection.peer().inet()), client -> new ArrayList<>())
-                        .add(connection);
-                excess += connection.heapBytes();
+                long client = ClientAddresses.clientKey(connection.peer().inet());
+                byClient.computeIfAbsent(client, key -> new ArrayList<>()).add(connection);
             }
         }
+        return byClient;
+    }
+
+    private long excessBytes(Map<Long, List<H3ClientConnection>> byClient) {
+        long used = byClient.values().stream()
+                .mapToLong(UnfinishedHandshakes::heapBytes)
+                .sum();
+        return used - loop.memory().budget().share(Area.HEAP) / BUDGET_DIVISOR;
+    }
+
+    private void enforce() {
+        H3ClientConnection.allOn(loop).forEach(H3ClientConnection::measureHandshake);
+        Map<Long, List<H3ClientConnection>> byClient = byClient();
+        long excess = excessBytes(byClient);
         while (excess > 0) {
             List<H3ClientConnection> largest =
                     Collections.max(byClient.values(), Comparator.comparingLong(UnfinishedHandshakes::heapBytes));

@@ -176,7 +176,7 @@ class Http3IT {
         anIdleClientIsAnsweredAfterItsNatChangedThePort();
 
         Scrimp doctor = rig.scrimp("doctor", "-c", balancer.file().toString()).run();
-        assertThat(doctor.stdout()).anyMatch(line -> line.contains("UDP port " + port));
+        assertThat(doctor.stdout()).anyMatch(line -> line.matches(".*UDP ports? .*" + port + ".*"));
 
         damagedPacketsAreCounted(balancer);
         aBannedClientGetsNothing(balancer);
@@ -407,6 +407,7 @@ class Http3IT {
                 own -> {}, Rig.operatorsJvm(MemoryMode.SHIPPED.prepare(rig).withHttp3()));
         ResidentMemory memory =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
+        assertThat(request("/hello").text()).isEqualTo("hello stranger");
         int requests = 0;
         int failures = 0;
 
@@ -420,7 +421,7 @@ class Http3IT {
         Figures.tell("unfinished QUIC handshakes", failures + " of " + requests + " failed; " + memory.peaks());
         assertThat(failures).isLessThanOrEqualTo(requests / 100);
         assertThat(memory.mostAnonymousKiB()).isLessThan(MemoryMode.SHIPPED.bytes >> 10);
-        assertThat(balancer.admin().get("/metrics").body()).containsPattern("crowded.out\"} [1-9]");
+        assertThat(dropped(balancer, "limit")).isPositive();
     }
 
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
