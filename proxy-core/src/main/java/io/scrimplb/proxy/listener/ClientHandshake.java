@@ -134,7 +134,7 @@ final class ClientHandshake extends SweepableHandler {
         if (!over) {
             over = true;
             resources.loop().removeFromSweep(this);
-            resources.loop().memory().charge(-Footprint.HANDSHAKE - input.memoryBytes());
+            resources.loop().memory().charge(-Footprint.ofHandshake(engine) - input.memoryBytes());
             listener.counters().handshake(resources.loop().index(), result);
         }
     }
@@ -186,7 +186,7 @@ final class ClientHandshake extends SweepableHandler {
 
     @Override
     public long heapBytes() {
-        return Footprint.SOCKET + Footprint.TLS + Footprint.HANDSHAKE + input.memoryBytes();
+        return Footprint.SOCKET + Footprint.TLS + Footprint.ofHandshake(engine) + input.memoryBytes();
     }
 
     @Override

@@ -213,7 +213,7 @@ final class ClientHelloHandler extends SweepableHandler {
             refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
             return;
         }
-        loop.memory().charge(Footprint.TLS + Footprint.HANDSHAKE);
+        loop.memory().charge(Footprint.TLS + Footprint.ofHandshake(engine));
         TlsRecordDecoder records = new TlsRecordDecoder();
         // Disable Netty's handshake timer. The event loop's periodic check enforces the timeout without needing a timer
         // per connection.

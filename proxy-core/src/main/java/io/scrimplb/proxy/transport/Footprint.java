@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 
@@ -22,6 +23,9 @@ public final class Footprint {
 
     /** Additional native memory during a TLS handshake. */
     public static final int HANDSHAKE = 12_000;
+
+    /** Replaces {@link #HANDSHAKE} with the JDK's TLS engine, which keeps every field of a ClientHello as objects. */
+    private static final int JDK_HANDSHAKE = 100_000;
 
     /** The fixed sizes of handshakes include this much input, which is enough for a post-quantum ClientHello. */
     private static final int USUAL_HANDSHAKE_INPUT = 2_560;
@@ -77,6 +81,11 @@ public final class Footprint {
     /** Like {@link #ofStalled}, for the sending direction alone. */
     public static int ofStalledOutput(Channel channel) {
         return SendBuffer.isSent(channel) ? 0 : KernelSocket.MAX_UNSENT_BYTES;
+    }
+
+    /** Returns the additional memory of a TLS handshake of the usual size. */
+    public static int ofHandshake(SslHandler tls) {
+        return tls.engine() instanceof ReferenceCountedOpenSslEngine ? HANDSHAKE : JDK_HANDSHAKE;
     }
 
     /** Returns the additional memory of an unfinished TLS or QUIC handshake whose client has sent so many bytes. */
