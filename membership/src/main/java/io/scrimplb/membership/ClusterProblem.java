@@ -19,7 +19,6 @@ public record ClusterProblem(Kind kind, String message, String hint) {
         /** This member has not joined the cluster yet, and no more specific kind applies. */
         JOIN_PENDING,
         ADDRESS_LOST,
-        TOO_MANY_BACKENDS,
 
         MESSAGE_INVALID;
 

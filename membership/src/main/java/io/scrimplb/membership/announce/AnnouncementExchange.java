@@ -103,15 +103,8 @@ public final class AnnouncementExchange {
         if (next.self().role() == Role.BACKEND) {
             return;
         }
-        boolean enough = backends.leftOut() == 0;
         backends.viewChanged(next.members().stream().filter(m -> !isSelf(m)).toList(), merged, now);
         reports.retain(next.members().stream().map(Member::id).collect(Collectors.toSet()));
-        if (enough && backends.leftOut() > 0) {
-            trouble(ClusterProblem.Kind.TOO_MANY_BACKENDS.of(
-                    "the cluster has more than " + BackendTable.MAX_BACKENDS + " backends, so the additional backends ("
-                            + backends.leftOut() + ") are ignored",
-                    "split the backends into separate clusters"));
-        }
         if (!newLoadBalancers.isEmpty()) {
             backends.known().forEach((id, known) -> {
                 byte[] knowledge =
@@ -266,7 +259,7 @@ public final class AnnouncementExchange {
                 .isPresent()) {
             problems.again(now);
         }
-        if (backends.allowsMessage(from.id(), now)) {
+        if (view.self().role() == Role.LOAD_BALANCER) {
             backends.connected(from.id(), from.facts()).ifPresent(known -> announced(from.id(), known));
             reports.repeat(from.id(), now);
         }
@@ -293,9 +286,6 @@ public final class AnnouncementExchange {
                             + describe(sender.get().role()));
             return;
         }
-        if (sender.get().role() == Role.BACKEND && !readsFrom(sender.get(), now)) {
-            return;
-        }
         DecodedMessage decoded = codec.decode(bytes, 0, bytes.length);
         if (decoded instanceof DecodedMessage.Unknown) {
             ignored.increment();
@@ -307,24 +297,7 @@ public final class AnnouncementExchange {
     }
 
     /**
-     * Returns whether to parse a message received from a backend. Returns false if the sender exceeds its rate
-     * limit. Also returns false if this member is itself a backend, since backends may send only to load balancers.
-     */
-    private boolean readsFrom(Member sender, long now) {
-        if (view.self().role() == Role.BACKEND) {
-            complain(sender, "a backend must not send messages to another backend");
-            return false;
-        }
-        if (!backends.allowsMessage(sender.id(), now)) {
-            hostile.increment();
-            return false;
-        }
-
-        return true;
-    }
-
-    /**
-     * Handles a message that was dropped because the receive queue was full. The lost message may have been an
+     * Handles a message that was dropped because its connection had closed. The lost message may have been an
      * announcement, so the sender will be asked to announce again.
      */
     public void dropped(String senderId, long now) {

@@ -4,14 +4,11 @@ import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.Role;
-import io.scrimplb.membership.TokenBucket;
 import io.scrimplb.membership.wire.WireMessage;
 import io.scrimplb.seed.io.Backoff;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,17 +38,6 @@ public final class BackendTable {
      */
     public record Known(MemberDocument announcement, MemberFacts facts) {}
 
-    /** Maximum number of backends. Additional backends are ignored until others leave. */
-    static final int MAX_BACKENDS = 1_000;
-
-    /**
-     * Number of messages that a backend may send in a burst. After that, it may send one message every {@link
-     * #PAUSE_MILLIS}.
-     */
-    static final int BURST = 8;
-
-    static final long PAUSE_MILLIS = 250;
-
     /**
      * Delay before a new backend is asked for its announcement. The backend normally sends the announcement unasked
      * within this time.
@@ -70,7 +56,6 @@ public final class BackendTable {
     private static final double JITTER = 0.2;
 
     private final Map<String, Backend> backends = new HashMap<>();
-    private int leftOut;
     private final RandomGenerator random;
 
     public BackendTable(RandomGenerator random) {
@@ -89,27 +74,15 @@ public final class BackendTable {
 
         backends.keySet().retainAll(present);
 
-        leftOut = 0;
-        long loadBalancers =
-                members.stream().filter(m -> m.role() == Role.LOAD_BALANCER).count();
-        for (Member member : members.stream()
-                .sorted(Comparator.comparing(m -> m.role() == Role.BACKEND))
-                .toList()) {
+        for (Member member : members) {
 
             Backend backend = backends.get(member.id());
-            if (backend == null && member.role() == Role.BACKEND && backends.size() >= MAX_BACKENDS + loadBalancers) {
-                leftOut++;
-            } else if (backend == null) {
+            if (backend == null) {
                 backends.put(member.id(), new Backend(member, now + FIRST_MILLIS));
             } else if (merged) {
                 backend.askNext(now);
             }
         }
-    }
-
-    /** Returns the number of backends ignored because the view has more than {@value #MAX_BACKENDS}. */
-    int leftOut() {
-        return leftOut;
     }
 
     /**
@@ -121,19 +94,6 @@ public final class BackendTable {
         if (backend != null) {
             backend.askBy(now + backoff(1));
         }
-    }
-
-    /**
-     * Returns false if a message must be dropped because its sender is unknown or over the rate limit. A rate-limited
-     * backend is later asked to resend its announcement.
-     */
-    public boolean allowsMessage(String id, long now) {
-        Backend backend = backends.get(id);
-        if (backend == null || backend.messages.take(now)) {
-            return backend != null;
-        }
-        backend.askBy(now + PAUSE_MILLIS);
-        return false;
     }
 
     /**
@@ -297,7 +257,6 @@ public final class BackendTable {
          */
         private boolean direct;
 
-        private final TokenBucket messages = new TokenBucket(BURST, PAUSE_MILLIS);
         private long conditionSequence;
         private int attempts;
         private long nextAsk;

@@ -234,23 +234,6 @@ class AnnouncementExchangeTest {
         assertThat(loadBalancer.hostileMessages()).isEqualTo(1);
     }
 
-    @Test
-    void frequentAnnouncementsAreReadAtALimitedRateAndTheNewestIsUsed() {
-        AnnouncementExchange exchange = in(LB, LB, WEB);
-
-        int revision = 0;
-        for (int now = 0; now < 10_000; now++) {
-            exchange.received(from(WEB, TOKEN), offer(++revision), now);
-        }
-        assertThat(told).hasSizeBetween(40, BackendTable.BURST + 40);
-
-        // It sends nothing after the dropped message, so it is asked, and answers.
-        long asked = exchange.nextDue().orElseThrow();
-        assertThat(asked).isLessThan(10_000 + 2 * BackendTable.PAUSE_MILLIS);
-        exchange.received(from(WEB, TOKEN), offer(revision), asked + BackendTable.PAUSE_MILLIS);
-        assertThat(told).endsWith("web " + revision + " " + LIMITS);
-    }
-
     private List<List<String>> reports() {
         return sent.stream()
                 .map(bytes -> codec.decode(bytes, 0, bytes.length))

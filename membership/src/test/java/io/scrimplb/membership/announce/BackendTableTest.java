@@ -48,26 +48,6 @@ class BackendTableTest {
     }
 
     @Test
-    void backendsOverTheLimitAreNotAskedUntilOthersLeave() {
-        List<Member> members = new ArrayList<>();
-        for (int i = 0; i < BackendTable.MAX_BACKENDS + 2; i++) {
-            members.add(member("web-" + i, Role.BACKEND));
-        }
-
-        table.viewChanged(members, false, 0);
-
-        assertThat(table.leftOut()).isEqualTo(2);
-        assertThat(table.due(BackendTable.FIRST_MILLIS)).hasSize(BackendTable.MAX_BACKENDS);
-        assertThat(table.announced("web-" + BackendTable.MAX_BACKENDS, announcement(1), SECRET, 60))
-                .isFalse();
-
-        table.viewChanged(members.subList(2, members.size()), false, 100);
-        assertThat(table.leftOut()).isZero();
-        assertThat(table.announced("web-" + BackendTable.MAX_BACKENDS, announcement(1), SECRET, 110))
-                .isTrue();
-    }
-
-    @Test
     void backendWhoseMessageWasDroppedIsAskedSoon() {
         table.viewChanged(List.of(WEB), false, 0);
         table.announced("web", announcement(1), SECRET, 0);

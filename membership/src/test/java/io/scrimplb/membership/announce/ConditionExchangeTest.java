@@ -157,18 +157,6 @@ class ConditionExchangeTest {
     }
 
     @Test
-    void backendThatSendsMoreConditionsThanItShouldIsReadAtALimitedRate() {
-        AnnouncementExchange balancer = in(LB, LB, WEB);
-        balancer.received(from(WEB, TOKEN), announcement("blog"), 0);
-
-        for (int now = 0; now < 10_000; now++) {
-            balancer.received(from(WEB, TOKEN), condition(now + 1, DRAINING), now);
-        }
-
-        assertThat(told).hasSizeBetween(40, BackendTable.BURST + 40);
-    }
-
-    @Test
     void answerIsAcceptedFromLoadBalancersOnly() {
         byte[] answer = codec.encode(
                 new WireMessage.Progress(new DrainProgress(1, Map.of("blog", 1), Set.of(), List.of(), Map.of())));

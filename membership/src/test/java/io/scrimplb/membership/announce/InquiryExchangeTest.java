@@ -52,19 +52,12 @@ class InquiryExchangeTest {
     }
 
     @Test
-    void aTokenMayAskOnlyAtALimitedRateAndMayNotAnswer() {
+    void onlyALoadBalancerMayAnswer() {
         AnnouncementExchange balancer = exchange(LB);
         Placement served = new Placement(1, Placement.State.SERVED, List.of("http://blog.test/"), List.of(), true);
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).isEmpty();
-        for (int i = 0; i < 100; i++) {
-            balancer.received(
-                    from(WEB, TOKEN),
-                    codec.encode(new WireMessage.Ask(new Inquiry(i, Inquiry.Question.ADDING, "blog", BLOG))),
-                    0);
-        }
-        assertThat(events).hasSize(BackendTable.BURST - 1).containsOnly(BLOG);
 
         exchange(WEB).received(from(LB, Grant.FULL), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).last().isEqualTo(served);

@@ -131,7 +131,10 @@ final class DetectionTimes {
         if (first == second) {
             throw new IllegalStateException(second + " leads, which was killed");
         }
-        seen("the next one: kill -9, a backend leads", killed(second), cluster.awaitWhole());
+        seen(
+                "the next one: kill -9, a backend is alone",
+                killed(second),
+                cluster.awaitOneView(cluster.at(Place.SINGLE)));
         cluster.host(first).awaitReady();
         cluster.host(second).awaitReady();
         long started = System.nanoTime();

@@ -34,9 +34,8 @@ class HostileMemberTest extends ClusterTest {
             say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
         }
 
-        await().untilAsserted(() -> assertThat(lb.membership().stats().hostileMessages())
-                // Its own valid announcement may also be refused after so many messages.
-                .isBetween((long) messages.length, messages.length + 1L));
+        await().untilAsserted(() ->
+                assertThat(lb.membership().stats().hostileMessages()).isEqualTo(messages.length));
         assertThat(lb.told().troubles)
                 .singleElement()
                 .asString()

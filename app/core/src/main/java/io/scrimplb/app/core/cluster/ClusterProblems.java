@@ -19,7 +19,6 @@ public final class ClusterProblems {
             case JOIN_REFUSED -> CoreProblem.JOIN_REFUSED;
             case JOIN_PENDING -> CoreProblem.JOIN_PENDING;
             case ADDRESS_LOST -> CoreProblem.CLUSTER_ADDRESS_LOST;
-            case TOO_MANY_BACKENDS -> CoreProblem.TOO_MANY_BACKENDS;
 
             case MESSAGE_INVALID -> CoreProblem.CLUSTER_MESSAGE_INVALID;
         };

@@ -144,7 +144,6 @@ public enum CoreProblem implements ProblemCode {
     JOIN_REFUSED(warning("cluster", "{machine} is not admitted to the cluster", "{diagnosis}", "{advice}")),
     JOIN_PENDING(warning("cluster", "{machine} has not joined its cluster yet", "{diagnosis}", "{advice}")),
     CLUSTER_ADDRESS_LOST(warning("cluster", "{machine} has lost its cluster address", "{diagnosis}", "{advice}")),
-    TOO_MANY_BACKENDS(warning("cluster", "{machine} has too many backends", "{diagnosis}", "{advice}")),
     CLUSTER_MESSAGE_INVALID(warning("cluster", "{machine} received an invalid message", "{diagnosis}", "{advice}")),
     ANNOUNCEMENT_REFUSED(warning("load balancer", "The load balancer {name} reports a problem", "{report}", ""));
 
