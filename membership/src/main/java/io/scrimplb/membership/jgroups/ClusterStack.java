@@ -69,7 +69,6 @@ record ClusterStack(
     /** How long a leaving member waits for the coordinator's confirmation. */
     private static final long LEAVE_MILLIS = 1_000;
 
-    private static final long MERGE_MILLIS = 2_000;
     private static final long VIEW_ACK_MILLIS = 1_000;
     /**
      * How often, on average, JGroups' STABLE protocol discards messages that all members have received.
@@ -111,7 +110,6 @@ record ClusterStack(
                 .setJoinTimeout(spec.role() == Role.LOAD_BALANCER ? LOAD_BALANCER_JOIN_MILLIS : BACKEND_JOIN_MILLIS)
                 .setMaxJoinAttempts(spec.role() == Role.LOAD_BALANCER ? LOAD_BALANCER_JOIN_ATTEMPTS : 0)
                 .setLeaveTimeout(LEAVE_MILLIS)
-                .setMergeTimeout(MERGE_MILLIS)
                 .setViewAckCollectionTimeout(VIEW_ACK_MILLIS)
                 .logViewWarnings(false)
                 .setMembershipChangePolicy(new LoadBalancersFirst(network.address()));

@@ -43,8 +43,8 @@ final class FailureDetector extends Protocol {
     /** A large cluster waits longer, because its load balancers have bursts of work: 4 seconds with 100 members. */
     private static final long PATIENCE_MILLIS_PER_MEMBER = 40;
 
-/** Backends wait longer still. If they all gave up on a busy load balancer, their new handshakes would overwhelm it. */
-private static final long BACKEND_PATIENCE_MILLIS_PER_MEMBER = 100;
+    /** Backends wait longer still. If they all gave up on a busy load balancer, their new handshakes would overwhelm it. */
+    private static final long BACKEND_PATIENCE_MILLIS_PER_MEMBER = 100;
 
     private final Runnable whenChanged;
     private final SilenceTracker<Address> silences = new SilenceTracker<>();
@@ -127,8 +127,10 @@ private static final long BACKEND_PATIENCE_MILLIS_PER_MEMBER = 100;
                     .filter(member -> !member.equals(self))
                     .filter(member -> MemberAddress.isLoadBalancer(self) || MemberAddress.isLoadBalancer(member))
                     .collect(Collectors.toSet());
-            long perMember = MemberAddress.isLoadBalancer(self) ? PATIENCE_MILLIS_PER_MEMBER : BACKEND_PATIENCE_MILLIS_PER_MEMBER;
-patienceMillis = Math.max(MIN_PATIENCE_MILLIS, perMember * view.size());
+            long perMember = MemberAddress.isLoadBalancer(self)
+                    ? PATIENCE_MILLIS_PER_MEMBER
+                    : BACKEND_PATIENCE_MILLIS_PER_MEMBER;
+            patienceMillis = Math.max(MIN_PATIENCE_MILLIS, perMember * view.size());
             // Drop departed members silently, so that the listener does not think they have recovered.
             suspects.retainAll(watched);
         }

@@ -51,6 +51,9 @@ final class PartitionMerger extends Protocol {
     /** How long a new view may take to reach its members. Until then, their reports of an older view mean nothing. */
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** The pause between a new view and the next merge, which would drop the members that are still installing the view. */
+    private static final long PAUSE_NANOS_PER_MEMBER = TimeUnit.MILLISECONDS.toNanos(40);
+
     private final Supplier<? extends Collection<IpAddress>> addresses;
     private final Predicate<InetSocketAddress> leadsIntoView;
 
@@ -58,7 +61,7 @@ final class PartitionMerger extends Protocol {
     private final Map<Address, View> differing = new HashMap<>();
     private final Set<Address> recipients = new HashSet<>();
     private @Nullable View view;
-    private long settledAtNanos;
+    private long installedNanos;
     private long searchAtNanos;
     private long confirmAtNanos;
 
@@ -84,11 +87,15 @@ final class PartitionMerger extends Protocol {
     }
 
     private synchronized void viewChanged(View next) {
+        if (view != null && next.getCoord().equals(getAddress())) {
+            // JGroups does not tell a member that it was removed.
+            recipients.addAll(View.leftMembers(view, next));
+        }
         view = next;
         differing.clear();
-        searchAtNanos = System.nanoTime();
-        settledAtNanos = searchAtNanos + SETTLE_NANOS;
-        confirmAtNanos = settledAtNanos;
+        installedNanos = System.nanoTime();
+        searchAtNanos = installedNanos;
+        confirmAtNanos = installedNanos + SETTLE_NANOS;
     }
 
     @Override
@@ -128,10 +135,10 @@ final class PartitionMerger extends Protocol {
         List<Address> due = List.copyOf(recipients);
         recipients.clear();
         due.forEach(recipient -> report(mine, recipient));
-        if (now - settledAtNanos < 0) {
+        if (now - installedNanos < SETTLE_NANOS) {
             differing.keySet().removeIf(mine::containsMember);
         }
-        if (!differing.isEmpty() && leadsMerges(mine)) {
+        if (!differing.isEmpty() && now - installedNanos > PAUSE_NANOS_PER_MEMBER * mine.size() && leadsMerges(mine)) {
             merge(mine);
         }
         differing.clear();

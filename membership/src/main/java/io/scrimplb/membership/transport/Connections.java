@@ -166,11 +166,6 @@ final class Connections {
         }
     }
 
-    /** Closes the connections with members that left the view. */
-    void left(List<UUID> members) {
-        open.left(members);
-    }
-
     List<MemberConnection> all() {
         List<MemberConnection> all = new ArrayList<>(opening);
         all.addAll(open.all());

@@ -14,7 +14,6 @@ import io.scrimplb.membership.trust.Credentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -319,15 +318,6 @@ public final class MemberNetwork implements AutoCloseable {
         System.arraycopy(message, offset, copy, 0, length);
         try {
             loop.execute(() -> sendByDialling(to, at, copy));
-        } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
-        }
-    }
-
-    /** Closes the connections with members that left the view. */
-    void left(List<UUID> ids) {
-        try {
-            loop.execute(() -> connections.left(ids));
         } catch (RejectedExecutionException e) {
             LOG.trace("already closed");
         }

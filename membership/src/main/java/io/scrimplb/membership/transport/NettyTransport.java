@@ -156,10 +156,7 @@ public final class NettyTransport extends TP {
         }
         viewed.addAll(now);
         if (settled) {
-            List<UUID> gone = new ArrayList<>(viewed);
-            gone.removeAll(now);
-            gone.forEach(viewed::remove);
-            network.left(gone);
+            viewed.retainAll(now);
         }
     }
 

@@ -23,8 +23,9 @@ final class OpenConnections {
      * one spare.
      */
     private static final int MAX_OF_ONE = 4;
-    /** Idle timeout for a connection to a member outside the view. */
-    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(15);
+    /** Idle timeout for a connection to a member outside the view. A member that was removed for being slow keeps its
+     * connection until then, because a new handshake would slow it down further. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
     /** How long duplicate connections to a member are tolerated. */
     private static final long DOUBLE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -93,16 +94,6 @@ final class OpenConnections {
         }
         newest.put(member, others.get(others.size() - 1));
         return false;
-    }
-
-    /** Closes the connections with members that left the view. */
-    void left(List<UUID> members) {
-        for (UUID member : members) {
-            List<MemberConnection> connections = open.get(member);
-            if (connections != null) {
-                List.copyOf(connections).forEach(MemberConnection::closeOrderly);
-            }
-        }
     }
 
     List<MemberConnection> all() {
