@@ -9,6 +9,7 @@ import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jgroups.protocols.DUPL;
 import org.jgroups.protocols.SHUFFLE;
@@ -67,10 +68,9 @@ class ReplayAttackTest extends AttackTest {
             }
             // Only now, or the victim might go around the relay.
             seeds.publish(lb1.membership());
-            assertThat(relay.recorded.stream()
-                            .mapToInt(ByteArrayOutputStream::size)
-                            .sum())
-                    .isGreaterThan(4_000);
+            assertThat(relay.recorded)
+                    .anyMatch(
+                            bytes -> bytes.toString(StandardCharsets.ISO_8859_1).contains("mail-20"));
             clusterCarriesOn("frames twice and in disorder");
             await().during(Duration.ofMillis(500))
                     .until(() -> lb1.told().announced.get(victim.id()).revision() == 20);

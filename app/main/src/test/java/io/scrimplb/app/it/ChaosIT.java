@@ -487,7 +487,7 @@ class ChaosIT {
 
     private int present(String host) throws Exception {
         int present = 0;
-        for (JsonNode member : JSON.readTree(fabric.api(host, "/api/v1/status")).path("members")) {
+        for (JsonNode member : JSON.readTree(api(host, "/api/v1/status")).path("members")) {
             present +=
                     List.of("away", "suspected").contains(member.path("state").asText()) ? 0 : 1;
         }
@@ -514,16 +514,14 @@ class ChaosIT {
     private void awaitDocuments() {
         for (String host : BALANCERS) {
             for (String path : documents) {
-                Waiting.until(
-                        host + " has " + path, () -> fabric.api(host, path).contains("max-in-flight"));
+                Waiting.until(host + " has " + path, () -> api(host, path).contains("max-in-flight"));
             }
         }
     }
 
     private int fit(String host) throws Exception {
         int fit = 0;
-        for (JsonNode application :
-                JSON.readTree(fabric.api(host, "/api/v1/status")).path("applications")) {
+        for (JsonNode application : JSON.readTree(api(host, "/api/v1/status")).path("applications")) {
             for (JsonNode endpoint : application.path("endpoints")) {
                 fit += endpoint.path("conditions").isEmpty() ? 1 : 0;
             }
@@ -534,5 +532,11 @@ class ChaosIT {
     private String ask(String host, String path) throws Exception {
         // The time for an answer is not tested here, and the first scrape loads many classes.
         return fabric.output(host, "curl", "-s", "-m", "" + PATIENCE.toSeconds(), "http://127.0.0.1:9494" + path);
+    }
+
+    /** The socket may be on a disk that only the load balancer's process has mounted. */
+    private String api(String host, String path) throws Exception {
+        String socket = "/proc/" + members.get(host).pid() + "/root" + fabric.adminSocket(host);
+        return fabric.output(host, "curl", "-s", "-m", "30", "--unix-socket", socket, "localhost" + path);
     }
 }
