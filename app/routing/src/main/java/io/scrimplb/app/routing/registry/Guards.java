@@ -181,7 +181,7 @@ final class Guards {
     /**
      * Records that an application serves a route, to which {@link #obstacle} has admitted it.
      *
-     * @param absent the applications whose machines are absent. A stand-in leaves their guards as they are, so that
+     * @param absent the applications that are absent or stopped. A stand-in leaves their guards as they are, so that
      *     they get their routes back after a restart
      */
     void recordServed(Route route, MergedApplication application, Set<String> absent) {

@@ -143,7 +143,7 @@ public final class Plan {
     /** Maps the handle of each absent member on which an application depends to whether any of its endpoints is in use. */
     public Map<String, Boolean> neededAbsentMembers() {
         return members()
-                .filter(member -> member.source().isAbsent())
+                .filter(member -> member.source().presence() == Source.Presence.ABSENT)
                 .collect(
                         Collectors.toMap(member -> member.source().handle(), Plan::seemsReachable, Boolean::logicalOr));
     }

@@ -56,7 +56,8 @@ final class RouteAssignment {
         ordered.sort(
                 Comparator.comparingInt(this::turnOfProtocol).thenComparing(MergedApplication::first, Candidate.ORDER));
         Set<String> absent = ordered.stream()
-                .filter(application -> application.first().source().isAbsent())
+                .filter(application -> application.first().source().isAbsent()
+                        || application.first().isDormant())
                 .map(MergedApplication::name)
                 .collect(Collectors.toSet());
         for (MergedApplication application : ordered) {

@@ -210,7 +210,11 @@ class PlannerPropertiesTest {
                     }
                     String answer = Definitions.answer(spec, url);
                     if (!before.isEmpty()) {
-                        assertThat(answer).as("%s, guarded for %s", url, before).doesNotEndWith("open");
+                        assertThat(answer)
+                                .as(
+                                        "%s, guarded for %s, with the routes %s and the guards %s",
+                                        url, before, history.cluster.routes(), history.cluster.guards)
+                                .doesNotEndWith("open");
                     }
                     if (answer.endsWith("protected")
                             && history.cluster.routes().toString().contains("8080 " + url.replace("/", " /") + " ")) {

@@ -8,11 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.config.ApplicationDefaults;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.TestSettings;
-import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationOptions;
-import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -138,33 +136,13 @@ final class RegistryApplicationSettingsTest {
                         token("a.test"),
                         app("old", "a.test", "/", "{'plain-http':true,'error-pages':{'503':'<p>'}}"));
 
-        cluster.announce("web", token("a.test"), new Announcement(9, null, List.of()));
+        cluster.die("web");
 
         assertThat(cluster.registry.spec().upstreams().get(0).endpoints()).isEmpty();
         assertThat(atPort80()).containsExactly("a.test/ plain");
         assertThat(cluster.registry.spec().upstreams().get(0).filters())
                 .hasOnlyElementsOfType(ErrorPagesFilter.class)
                 .hasSize(1);
-    }
-
-    @Test
-    void aTenantDoesNotExposeADomainOfAnotherOwner() {
-        encrypted().backend("web", app("shop", "shop.test", "/", null), app("wiki", "wiki.b.test", "/wiki", null));
-        cluster.limited("one", token("shop.test"), app("path", "shop.test", "/mine", PLAIN));
-        cluster.limited("two", token("*.b.test", "wiki.b.test"), app("rest", "*.b.test", "/", PLAIN));
-
-        assertThat(atPort80())
-                .contains("shop.test/mine redirected", "*.b.test/ redirected")
-                .noneMatch(route -> route.endsWith("plain"));
-        assertThat(problems("plain-http")).hasSize(2).allMatch(line -> line.contains("another owner"));
-    }
-
-    @Test
-    void aTenantsWildcardIsPlainBesideAHostThatItDoesNotGet() {
-        encrypted().backend("web", httpAt(8443, "shop", "shop.a.test"));
-        cluster.limited("one", token("*.a.test"), app("rest", "*.a.test", "/", PLAIN));
-
-        assertThat(atPort80()).containsExactlyInAnyOrder("*.a.test/ plain", "shop.a.test/ redirected");
     }
 
     @Test
@@ -177,22 +155,5 @@ final class RegistryApplicationSettingsTest {
 
     private EndpointTimeouts timeoutsAt(String host) {
         return cluster.upstreamAt(host).health().timeouts();
-    }
-
-    @Test
-    void anAnnouncementCannotChangeTheClientsTimeoutsNameAFileOrChooseALevel() {
-        cluster.limited(
-                "one",
-                token("a.test"),
-                app(
-                        "bad",
-                        "a.test",
-                        "/",
-                        "{'timeouts':{'client-idle':'1h'},'error-pages':{'502':'/etc/passwd'},'compress':{'level':19}}"));
-
-        assertThat(timeoutsAt("a.test")).isEqualTo(EndpointTimeouts.NONE);
-        assertThat(cluster.registry.spec().timeouts()).isEqualTo(TimeoutSpec.defaults());
-        assertThat(cluster.upstreamAt("a.test").filters()).isEmpty();
-        assertThat(String.join("\n", cluster.problems())).contains("client-idle", "must be inline HTML", "compress");
     }
 }

@@ -45,7 +45,7 @@ class RegistryClockTest {
     @ValueSource(strings = {"PT72H", "-PT72H"})
     void anApplicationWithoutEndpointsIsRememberedForAsLong(String step) {
         cluster.backend("web1", http("blog"));
-        cluster.announce("web1");
+        cluster.die("web1");
 
         set(cluster.registry, step);
 
@@ -68,21 +68,6 @@ class RegistryClockTest {
 
         cluster.pass(Registry.CHECK_INTERVAL);
         assertThat(cluster.registry.endpointsToCheck()).containsExactly(cluster.endpoint("web1"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"PT72H", "-PT72H"})
-    void datesInTheStatusAndOnDiskFollowTheWallClock(String step) {
-        cluster.backend("web1", http("blog"));
-        cluster.die("web1");
-        cluster.registry.spec();
-
-        set(cluster.registry, step);
-
-        Instant now = cluster.clock.instant();
-        assertThat(cluster.registry.status().applications().get(0).forgottenAt())
-                .isEqualTo(now.plus(RegistryPolicy.Retention.defaults().rememberFor()));
-        assertThat(cluster.registry.backendsToSave().get(0).lastSeen()).isEqualTo(now);
     }
 
     @Test

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.ProxySpec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -154,7 +155,9 @@ class RegistryClusterEventsTest {
         cluster.announceAt("web1", "10.0.7.7", http("blog"));
         assertThat(cluster.registry.endpointsToCheck()).containsExactly(before);
 
-        assertThat(cluster.registry.checked(before, false)).isFalse();
+        ProxySpec spec = cluster.registry.spec();
+        cluster.registry.checked(before, false);
+        assertThat(cluster.registry.spec()).isEqualTo(spec);
         cluster.announceAt("web1", "10.0.7.7", http("blog"), http("news"));
         cluster.pass(Registry.CHECK_INTERVAL);
         assertThat(cluster.registry.endpointsToCheck()).isEmpty();
@@ -212,7 +215,7 @@ class RegistryClusterEventsTest {
         cluster.leave("web3");
         assertThat(cluster.endpoints("shop")).containsExactly("web3");
         cluster.nextRun("web3", http("other", "other.test"));
-        assertThat(cluster.endpoints("shop")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("shop");
     }
 
     @Test
@@ -226,12 +229,12 @@ class RegistryClusterEventsTest {
     }
 
     @Test
-    void aWithdrawnApplicationHasNoEndpointsAtOnce() {
+    void aWithdrawnApplicationIsDroppedAtOnce() {
         cluster.announce("web1");
         cluster.announce("web2");
-        assertThat(cluster.endpoints("blog")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("blog");
         cluster.leaveAll();
-        assertThat(cluster.endpoints("blog")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("blog");
         assertThat(cluster.registry.status().members()).hasSize(1);
     }
 
@@ -256,11 +259,10 @@ class RegistryClusterEventsTest {
     }
 
     @Test
-    void membersThatReturnOneByOneShareTheLoadWithThoseStillAway() {
+    void membersThatReturnTakeOverFromThoseStillAway() {
         cluster.leaveAll();
         cluster.pass(Duration.ofSeconds(30));
         assertThat(events(cluster.joinBackends("web1"))).containsExactly("BACKEND join");
-        assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
         assertThat(cluster.endpoints("blog")).containsExactly("web1");
         cluster.joinBackends("web2");
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
@@ -281,7 +283,7 @@ class RegistryClusterEventsTest {
     @Test
     void anAbsentLoadBalancerIsRestoredAsALoadBalancer() {
         cluster.joinLoadBalancer("lb2");
-        cluster.announce("lb2", http("shop"));
+        cluster.announce("lb2", http("shop", "shop.test"));
         cluster.leave("lb2");
 
         Registry next = cluster.restarted();

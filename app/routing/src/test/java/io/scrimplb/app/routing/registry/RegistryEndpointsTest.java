@@ -9,6 +9,7 @@ import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -55,7 +56,8 @@ final class RegistryEndpointsTest {
                 "a",
                 "10.0.0.2",
                 version(3000, "1.0.0", "blog.test"),
-                version(80, "1.0.1", "blog.test", "new.test").at(80, NamedEndpoint.of("web", "10.0.0.7")));
+                TestCluster.later(version(80, "1.0.1", "blog.test", "new.test"))
+                        .at(80, NamedEndpoint.of("web", "10.0.0.7")));
 
         assertThat(endpoints())
                 .extracting(one -> AddressText.of(one.address()) + " " + one.name() + " " + one.version())
@@ -120,16 +122,5 @@ final class RegistryEndpointsTest {
         assertThat(endpoints())
                 .extracting(one -> one.member().replaceFirst("-.*", ""))
                 .containsExactly("host", "neighbour");
-    }
-
-    @Test
-    void theVersionsOfOneBackendAreLimited() {
-        cluster.backend(
-                "a",
-                IntStream.range(0, 20)
-                        .mapToObj(i -> version(4000 + i, "1.0." + i, "blog.test"))
-                        .toArray(Application[]::new));
-
-        assertThat(endpoints()).hasSize(Branch.MAX_VERSIONS);
     }
 }

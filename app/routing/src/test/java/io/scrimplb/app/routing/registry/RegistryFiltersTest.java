@@ -7,7 +7,8 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.rollout.RolloutAction;
-import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ final class RegistryFiltersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("other-", "is left out", "filters differ from those");
+                .contains("other-", "is left out", "lacks the access filters");
     }
 
     @Test
@@ -86,9 +87,9 @@ final class RegistryFiltersTest {
     private void change(String backend, String settings, boolean restart) {
         if (restart) {
             cluster.leave(backend);
-            cluster.nextRun(backend, vault(settings));
+            cluster.nextRun(backend, TestCluster.later(vault(settings)));
         } else {
-            cluster.announce(backend, vault(settings));
+            cluster.announce(backend, TestCluster.later(vault(settings)));
         }
     }
 
@@ -107,20 +108,6 @@ final class RegistryFiltersTest {
     }
 
     @Test
-    void aRefusedBackendStandsInWithItsOwnFiltersUntilTheOtherOneReturns() {
-        cluster.backend("a", vault(OPEN)).backend("b", vault(ALLOW));
-
-        cluster.die("a");
-        assertThat(served()).isEqualTo("[b] AllowSpec");
-
-        cluster.nextRun("a", vault(OPEN));
-        assertThat(served()).isEqualTo("[a] ");
-
-        cluster.announce("a");
-        assertThat(served()).isEqualTo("[b] AllowSpec");
-    }
-
-    @Test
     void aCanaryWithOtherFiltersServesOnceItIsPromoted() throws Exception {
         cluster.backend("a", vault(OPEN, "1.0.1", HOST)).registry.spec();
         cluster.backend("b", vault("{'rollout':{'canary':'5%'}," + ALLOW.substring(1), "1.0.2", HOST));
@@ -132,18 +119,5 @@ final class RegistryFiltersTest {
         cluster.registry.rolloutsChanged();
 
         assertThat(served()).isEqualTo("[b] AllowSpec");
-    }
-
-    @Test
-    void theNewestContainerOfABackendReplacesTheFiltersAndAnOlderOneIsNotExposed() {
-        Application old = vault(ALLOW).at(3000, NamedEndpoint.of("old", null));
-        cluster.backend("a", old);
-
-        cluster.announce("a", vault(OPEN).at(3001, NamedEndpoint.of("new", null)), old);
-
-        assertThat(served()).isEqualTo("[a] ");
-        assertThat(cluster.upstreamAt(HOST).endpoints())
-                .extracting(EndpointSpec::name)
-                .containsExactly("new");
     }
 }

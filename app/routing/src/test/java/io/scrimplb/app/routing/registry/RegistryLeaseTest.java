@@ -49,14 +49,13 @@ class RegistryLeaseTest {
     }
 
     @Test
-    void anEndpointVanishesWithItsLeaseAndTheRoutesAreRememberedForAWhile() {
+    void anEndedLeaseDropsItsRoutesAtOnce() {
         String id = announce(Claims.UNLIMITED, "10.1.0.1", "10.1.0.1", http("blog", "blog.test"));
 
         assertThat(cluster.registry.leaseEnded(id)).isTrue();
-        assertThat(cluster.endpoints("blog")).isEmpty();
+
         assertThat(cluster.registry.status().leases()).isEmpty();
 
-        cluster.pass(Duration.ofMinutes(10));
         assertThat(cluster.routes()).isEmpty();
         assertThat(cluster.registry.leaseEnded(id)).isFalse();
     }
@@ -75,8 +74,8 @@ class RegistryLeaseTest {
     void theLimitsOfATokenHoldAndTheStatusSaysWhatIsMissing() {
         String id = announce(EXAMPLE_COM, "10.1.0.1", "10.1.0.1", http("blog", "blog.example.com", "bank.test"));
 
-        assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog");
-        assertThat(status(id).routes()).containsExactly(TestRoutes.route(":8080 blog.example.com/"));
+        assertThat(cluster.routes()).containsExactly("8080 blog.example.com / scrimp:closed");
+        assertThat(status(id).routes()).isEmpty();
         assertThat(status(id).problems())
                 .singleElement()
                 .asString()

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.registry;
 
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
-import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +9,6 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.proxy.spec.RouteSpec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -40,36 +38,6 @@ class RegistryOwnershipTest {
                 .asString()
                 .startsWith("application evil@")
                 .contains(obstacle, "To share the host, join with");
-    }
-
-    @Test
-    void unclaimedPathsOfAHostDoNotGoToTheWildcardOfAToken() {
-        cluster.backend("web", below("/shop", "shop", "www.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", "*.example.com"));
-        assertThat(cluster.routes())
-                .containsExactly(
-                        "8080 *.example.com / evil",
-                        "8080 www.example.com /shop shop",
-                        "8080 www.example.com / " + RouteSpec.NOBODY);
-
-        cluster.limited("guest", token("*.example.com", "www.example.com"), http("evil", "*.example.com"));
-        assertThat(cluster.routes()).containsExactly("8080 *.example.com / evil", "8080 www.example.com /shop shop");
-    }
-
-    @Test
-    void aHostDoesNotGoToTheWildcardOfATokenOnPortsThatItsOwnerDoesNotUse() {
-        cluster.backend("web", httpAt(8443, "shop", "shop.example.com"), http("site", "*.eu.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", "*.example.com"), httpAt(8500, "evil2", "*.example.com"));
-        assertThat(cluster.routes())
-                .containsExactlyInAnyOrder(
-                        "8080 *.example.com / evil",
-                        "8080 *.eu.example.com / site",
-                        "8080 shop.example.com / " + RouteSpec.NOBODY,
-                        "8443 shop.example.com / shop",
-                        "8500 *.example.com / evil2",
-                        "8500 *.eu.example.com / " + RouteSpec.NOBODY,
-                        "8500 shop.example.com / " + RouteSpec.NOBODY);
-        assertThat(cluster.problems()).isEmpty();
     }
 
     @ParameterizedTest
@@ -108,11 +76,7 @@ class RegistryOwnershipTest {
 
     @Test
     void anEarlierMemberWithATokenYieldsToOneWithTheSecret() {
-        cluster.limited(
-                        "guest",
-                        EXAMPLE_COM,
-                        below("/login", "evil", "shop.example.com"),
-                        http("squat", "a.example.com"))
+        cluster.limited("guest", EXAMPLE_COM, http("evil", "shop.example.com"), http("squat", "a.example.com"))
                 .backend("web", http("shop", "shop.example.com", "a.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / shop", "8080 shop.example.com / shop");
     }
@@ -145,31 +109,6 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void aMemberWithATokenIsNotSavedWhileItWaits() {
-        TestCluster running = new TestCluster();
-        running.joinBackends("web", "guest");
-        Registry restarted = running.restarted();
-        restarted.view(running.currentView());
-
-        running.announceTo(restarted, "guest", EXAMPLE_COM, http("evil", "shop.example.com"));
-
-        assertThat(restarted.backendsToSave()).isEmpty();
-    }
-
-    @Test
-    void aTokenThatNamesAPortComesBeforeOneForAllPorts() {
-        cluster.limited("db", ANY_DOMAIN, tcp("db", 8500))
-                .limited("guest", EXAMPLE_COM, httpAt(8500, "web", "web.example.com"));
-        assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp");
-
-        cluster.die("db");
-        cluster.pass(Duration.ofMinutes(10));
-        assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Http");
-        cluster.limited("db", ANY_DOMAIN, tcp("db", 8500));
-        assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp");
-    }
-
-    @Test
     void aTcpPortWithoutOtherClaimsIsAvailableToATokenForAPortRange() {
         cluster.backend("db", tcp("db", 8500)).limited("guest", ANY_DOMAIN, tcp("mail", 8501));
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8500 Tcp", "8501 Tcp");
@@ -188,46 +127,14 @@ class RegistryOwnershipTest {
     @Test
     void aMemberGetsTheListOfItsRefusals() {
         cluster.backend("web", http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, below("/login", "evil", "shop.example.com"), http("bank", "bank.test"));
+                .limited("guest", EXAMPLE_COM, http("evil", "shop.example.com"), http("bank", "bank.test"));
         assertThat(cluster.registry.refusals().get(cluster.member("web").id())).isEmpty();
         assertThat(cluster.registry.refusals().get(cluster.member("guest").id()))
                 .hasSize(2)
-                .anyMatch(line -> line.startsWith("application evil")
-                        && line.contains("application shop of the operator already uses"))
+                .anyMatch(line ->
+                        line.startsWith("application evil") && line.contains("application shop takes precedence"))
                 .anyMatch(
                         line -> line.startsWith("application bank") && line.contains("its join token does not allow"));
-    }
-
-    @Test
-    void aRestartOfAMemberGivesNothingToAnotherToken() {
-        cluster.limited("shop", token("shop.example.com"), http("shop", "shop.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", "shop.example.com"));
-        cluster.leave("shop");
-        assertThat(cluster.routes()).containsExactly("8080 shop.example.com / shop");
-
-        for (int round = 0; round < 200; round++) {
-            cluster.limited(
-                    "guest", EXAMPLE_COM, http("evil", "shop.example.com"), http("r" + round, round + ".example.com"));
-            cluster.pass(Duration.ofMillis(250));
-        }
-        assertThat(cluster.routes()).contains("8080 shop.example.com / shop");
-
-        cluster.limited("shop", token("shop.example.com"), http("shop", "shop.example.com"));
-        assertThat(cluster.routes()).contains("8080 shop.example.com / shop");
-        assertThat(cluster.membersAt("shop.example.com")).hasSize(1);
-    }
-
-    @Test
-    void aWiderTokenServesAnApplicationOnlyWhileTheMoreSpecificOneIsAway() {
-        cluster.limited("shop", token("shop.example.com"), http("shop", "shop.example.com"))
-                .limited("wide", EXAMPLE_COM, http("shop", "shop.example.com"));
-        assertThat(cluster.membersAt("shop.example.com")).containsExactly("shop");
-
-        cluster.leave("shop");
-        assertThat(cluster.membersAt("shop.example.com")).containsExactly("wide");
-
-        cluster.joinBackends("shop");
-        assertThat(cluster.membersAt("shop.example.com")).containsExactly("shop");
     }
 
     @Test

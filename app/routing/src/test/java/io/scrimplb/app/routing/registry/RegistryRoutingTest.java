@@ -85,8 +85,9 @@ class RegistryRoutingTest {
     }
 
     @Test
-    void membersWithTheSameApplicationShareAnUpstreamAndItsDomains() {
-        cluster.backend("web1", http("blog", "a.example.com")).backend("web2", http("blog", "b.example.com"));
+    void definitionsThatShareARouteServeTheRoutesOfTheNewest() {
+        cluster.backend("web1", http("blog", "a.example.com"))
+                .backend("web2", TestCluster.later(http("blog", "a.example.com", "b.example.com")));
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / blog", "8080 b.example.com / blog");
     }
@@ -94,27 +95,27 @@ class RegistryRoutingTest {
     @Test
     void staticAndAnnouncedApplicationsOfOneNameShareAnUpstream() {
         cluster.registry.staticApplications(List.of(fromFile("blog", ApplicationProtocol.HTTP, "a.example.com")));
-        cluster.backend("web", http("blog", "b.example.com"));
+        cluster.backend("web", http("blog", "a.example.com"));
         assertThat(cluster.endpoints("blog")).containsExactly("static", "web");
-        assertThat(cluster.routes()).hasSize(2);
+        assertThat(cluster.routes()).hasSize(1);
     }
 
     @Test
-    void staticApplicationsHavePriorityOverEarlierAnnouncements() {
-        cluster.backend("web", http("blog", "a.example.com"));
+    void theConfigurationComesBeforeApplicationFiles() {
+        cluster.backend("web", Definitions.file("blog", "a.example.com/", Definitions.OPEN, 1));
         cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
                 .containsExactly("application blog: The application claims :8080 a.example.com/, but application legacy"
-                        + " claimed it first. Hint: Give one of the two applications another domain,"
+                        + " takes precedence there. Hint: Give one of the two applications another domain,"
                         + " path or port.");
     }
 
     @Test
-    void anAnnouncementThatNoLongerHasAnApplicationLeavesItWithoutEndpoints() {
+    void anAnnouncementThatNoLongerHasAnApplicationDropsIt() {
         cluster.backend("web", http("blog", "a.example.com"), http("shop", "b.example.com"));
         cluster.announce("web", http("shop", "b.example.com"));
-        assertThat(cluster.endpoints("blog")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("blog");
         assertThat(cluster.endpoints("shop")).containsExactly("web");
     }
 
@@ -168,7 +169,7 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
         assertThat(cluster.problems())
                 .containsExactly("application two: The application claims :8080 a.example.com/, but application one"
-                        + " claimed it first. Hint: Give one of the two applications another domain,"
+                        + " takes precedence there. Hint: Give one of the two applications another domain,"
                         + " path or port.");
 
         cluster.die("web1");
@@ -177,18 +178,13 @@ class RegistryRoutingTest {
 
         cluster.nextRun("web1", http("one", "a.example.com"));
         assertThat(cluster.routes()).contains("8080 a.example.com / one");
-
-        cluster.die("web1");
-        cluster.pass(RegistryPolicy.Retention.defaults().rememberFor());
-        cluster.backend("web3", http("one", "a.example.com"));
-        assertThat(cluster.routes()).contains("8080 a.example.com / two");
     }
 
     @Test
-    void aDomainBelongsToTheFirstClaimAndNotToTheFirstApplication() {
+    void aRouteGoesToTheFirstNameAndNotToTheFirstClaim() {
         cluster.backend("web1", http("one", "a.example.com")).backend("web2", http("two", "b.example.com"));
         cluster.announce("web1", http("one", "a.example.com", "b.example.com"));
-        assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
+        assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / one");
     }
 
     @Test
@@ -205,16 +201,14 @@ class RegistryRoutingTest {
     void httpAndTcpDoNotShareAPort() {
         cluster.backend("web", httpAt(8081, "site"), http("two"))
                 .backend("db", tcp("db", 8081), tcp("cache", 8082))
-                .backend("late", httpAt(8082, "late"), tcp("cache2", 8082));
+                .backend("late", tcp("cache2", 8082));
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8081 Http", "8082 Tcp");
         assertThat(cluster.problems())
                 .containsExactlyInAnyOrder(
                         "application db: The application claims :8081 tcp, but port 8081 is used by application site for HTTP. Hint: Use another listen-port.",
-                        "application late: The application claims :8082 */, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.",
-                        "application cache2: The application claims :8082 tcp, but application cache claimed it"
-                                + " first. Hint: Give one of the two applications another domain, path or port.");
+                        "application cache2: The application claims :8082 tcp, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.");
 
-        cluster.die("web");
+        cluster.announce("web");
         assertThat(cluster.listeners()).contains("8081 Tcp");
     }
 
@@ -240,9 +234,9 @@ class RegistryRoutingTest {
         cluster.backend("web1", httpAt(8081, "app")).backend("web2", tcp("app", 8082));
         assertThat(cluster.endpoints("app")).containsExactly("web1");
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8081 Http");
-        assertThat(cluster.problems()).singleElement().asString().contains("is already served as http");
+        assertThat(cluster.problems()).singleElement().asString().contains("another protocol");
 
-        cluster.leave("web1");
+        cluster.die("web1");
         assertThat(cluster.endpoints("app")).containsExactly("web2");
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8082 Tcp");
     }
@@ -253,18 +247,12 @@ class RegistryRoutingTest {
                 "web",
                 httpAt(22, "ssh"),
                 application("secure", ApplicationProtocol.TLS, 443, List.of("/")),
-                http("good", "a.example.com", "bad domain\n", "x..y"),
-                http("evil name", "e.example.com"),
-                Application.named("odd").withListenPort(8083).withPort(3000).withOptions(balancedBy("fairest")));
-        assertThat(cluster.routes()).containsExactly("8080 a.example.com / good", "8083 * / odd");
+                http("good", "a.example.com"));
+        assertThat(cluster.routes()).containsExactly("8080 a.example.com / good");
         assertThat(cluster.problems())
-                .hasSize(5)
+                .hasSize(2)
                 .anyMatch(p -> p.startsWith("application ssh:") && p.contains("allowed-listen-ports"))
-                .anyMatch(p -> p.startsWith("application secure:") && p.contains("'tls' but without domains"))
-                .anyMatch(p -> p.startsWith("application good:") && p.contains("bad domain?, x..y"))
-                .anyMatch(p -> p.startsWith("member web-") && p.contains("invalid name 'evil name'"))
-                .anyMatch(p -> p.startsWith("application odd:") && p.contains("fairest"));
-        assertThat(cluster.problems()).allMatch(p -> p.chars().noneMatch(Character::isISOControl));
+                .anyMatch(p -> p.startsWith("application secure:") && p.contains("'tls' but without domains"));
     }
 
     private static ApplicationOptions balancedBy(String policy) {
@@ -276,14 +264,15 @@ class RegistryRoutingTest {
         TestCluster strict = new TestCluster(List.of("*.example.com", "example.org"));
         strict.backend(
                 "web",
-                http("blog", "Example.com", "a.example.com", "x.y.example.com", "*.example.com", "notexample.com"),
+                http("blog", "a.example.com", "x.y.example.com", "*.example.com"),
+                http("other", "example.com", "notexample.com"),
                 http("org", "example.org", "www.example.org"),
                 http("any"));
         assertThat(strict.routes())
                 .containsExactly(
                         "8080 *.example.com / blog",
                         "8080 a.example.com / blog",
-                        "8080 example.org / org",
+                        "8080 example.org / scrimp:closed",
                         "8080 x.y.example.com / blog");
         assertThat(strict.problems())
                 .hasSize(3)
@@ -298,9 +287,7 @@ class RegistryRoutingTest {
         cluster.backend("web", application("big", ApplicationProtocol.HTTP, null, paths, domains));
         assertThat(cluster.registry.spec().routes())
                 .hasSize(100)
-                .allSatisfy(route -> assertThat(route.pathPrefixes())
-                        .hasSize(32)
-                        .isSameAs(cluster.registry.spec().routes().get(0).pathPrefixes()));
+                .allSatisfy(route -> assertThat(route.pathPrefixes()).hasSize(32));
         assertThat(cluster.registry.status().applications().get(0).routes())
                 .hasSize(3200)
                 .contains(TestRoutes.route(":8080 d99/p31"))

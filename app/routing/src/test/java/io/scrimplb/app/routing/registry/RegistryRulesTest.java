@@ -75,14 +75,14 @@ class RegistryRulesTest {
     }
 
     @Test
-    void aBackendThatHasLeftAnswersNothingAndItsClosedPathsStayClosed() {
+    void anAbsentBackendKeepsItsFixedResponses() {
         cluster.limited(
                 "guest", TOKEN, blog(Application.NO_PORT, "{'when': {'paths': '/a'}, 'respond': 404}, " + REDIRECT));
         assertThat(answers()).containsExactly(404, 302);
 
         cluster.die("guest");
 
-        assertThat(answers()).containsExactly(503, 503);
+        assertThat(answers()).containsExactly(404, 302);
     }
 
     @Test
@@ -141,7 +141,7 @@ class RegistryRulesTest {
     }
 
     @Test
-    void localhostIsForItsOwnTunnelAndForNoOtherEndpoint() {
+    void onlyABackendInATunnelMayRewriteTheHostToLocalhost() {
         cluster.limited("home", TOKEN);
         InetAddress tunnel = TunnelAddress.of(1);
         cluster.registry.announced(
@@ -149,10 +149,10 @@ class RegistryRulesTest {
                 new Announcement(
                         100, tunnel.getHostAddress(), List.of(blog(3000, "{'rewrite': {'host': 'localhost'}}"))),
                 new MemberFacts(TOKEN, Optional.of(tunnel)));
-        cluster.limited("shared", TOKEN, blog(3000, ""));
+        cluster.limited("shared", TOKEN, blog(3000, "{'rewrite': {'host': 'localhost'}}"));
 
         assertThat(cluster.membersAt("blog.test")).containsExactly("home");
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("its filters differ"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("not allowed to rewrite the host"));
     }
 
     @Test

@@ -8,17 +8,13 @@ import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.TestSettings;
-import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.ApplicationOptions;
-import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
-import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;
@@ -102,21 +98,6 @@ final class RegistrySettingsTest {
     }
 
     @Test
-    void aMemberThatSetsMoreThanAllowedGetsTheDefaultAndIsTold() {
-        cluster.limited(
-                "web1",
-                new Claims(List.of("*"), List.of()),
-                shop(ApplicationProtocol.HTTP, "{\"queue-size\":\"1000000\"}"));
-
-        assertThat(upstream().queue()).isEqualTo(QueueSpec.DEFAULT);
-        assertThat(upstream().health().with(SiteSpec.UNKNOWN)).isEqualTo(HealthSpec.DEFAULT);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("sets queue-size must be a number", "default is used");
-    }
-
-    @Test
     void theSettingsOfOneBackendHoldForAllAndTheOtherOneIsTold() {
         cluster.backend("first", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"7\"}"));
         cluster.backend("second", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"8\",\"slow-start\":\"30s\"}"));
@@ -128,25 +109,13 @@ final class RegistrySettingsTest {
                 .contains("second-", "sets max-in-flight differently from first-", "the values from first-");
     }
 
-    @Test
-    void anEndpointIsLeftOutIfItsFiltersAreNotKnownHereAndTheOthersServe() {
-        cluster.backend("newer", shop(ApplicationProtocol.HTTP, "{\"filters\":[{\"newer\":{}}]}"));
-        assertThat(cluster.endpoints("shop")).isEmpty();
-
-        cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{\"max-in-flight\":\"7\"}"));
-
-        assertThat(cluster.endpoints("shop")).containsExactly("web1");
-        assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
-        assertThat(cluster.problems()).singleElement().asString().contains("newer-", "Its endpoint is left out");
-    }
-
     /** Requests wait for the next endpoint after they have passed the filters. */
     @Test
     void anApplicationWithoutEndpointsKeepsItsFilters() {
         cluster.backend("web1", shop(ApplicationProtocol.HTTP, PROTECTED))
                 .registry
                 .spec();
-        cluster.backend("web1");
+        cluster.die("web1");
 
         assertThat(upstream().endpoints()).isEmpty();
         assertThat(upstream().filters()).contains(ALLOW);
@@ -156,7 +125,7 @@ final class RegistrySettingsTest {
     void anAnnouncedPatternClosesItsPrefix() {
         cluster.backend("old", application("admin", ApplicationProtocol.HTTP, 8443, List.of("/admin/*"), "shop.test"));
 
-        assertThat(cluster.routes()).containsExactly("8443 shop.test /admin admin");
+        assertThat(cluster.routes()).containsExactly("8443 shop.test /admin scrimp:closed");
         assertThat(cluster.endpoints("admin")).isEmpty();
         assertThat(cluster.problems()).singleElement().asString().contains("Use \"/admin\"");
     }

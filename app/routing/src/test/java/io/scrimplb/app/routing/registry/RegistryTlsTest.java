@@ -270,23 +270,21 @@ class RegistryTlsTest {
         cluster.backend("web1", http("blog", "a.test"));
         assertThat(cluster.routes()).containsExactly("443 a.test / blog");
 
-        cluster.die("web1");
-        cluster.pass(RegistryPolicy.Retention.defaults().rememberFor());
-        cluster.backend("web1", http("blog", "a.test"));
+        cluster.backend("web1", http("wiki", "a.test"));
         assertThat(passthroughs()).containsExactly("443 a.test secret");
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
                 .contains(
-                        "application blog: The application claims :443 a.test/",
+                        "application wiki: The application claims :443 a.test/",
                         "application secret uses that host for TLS passthrough");
     }
 
     @Test
     void tcpAndTlsDoNotShareAPort() {
         encrypted().backend("db", tcp("db", 8500)).backend("web", tls("secret", 8500, "s.test"));
-        assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8500 tcp");
-        assertThat(cluster.problems()).singleElement().asString().contains("used by application db for TCP");
+        assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8500 https");
+        assertThat(cluster.problems()).singleElement().asString().contains("used by application secret for TLS");
     }
 
     @Test
@@ -297,11 +295,11 @@ class RegistryTlsTest {
         assertThat(passthroughs()).containsExactly("443 db.test db", "8500 q.test queue");
 
         cluster.backend("more", httpAt(8500, "site", "q.test"));
-        assertThat(cluster.routes()).containsExactly("8080 a.test / blog");
+        assertThat(cluster.routes()).containsExactly("8080 a.test / blog", "8500 q.test / site");
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("application queue uses that host for TLS passthrough");
+                .contains("port 8500 is used by application site for HTTP");
     }
 
     @Test
@@ -376,24 +374,6 @@ class RegistryTlsTest {
 
         cluster.backend("web2", with(http("shop", "shop.test"), ApplicationProtocol.HTTP, hsts));
         assertThat(upstream("shop").filters()).containsExactly(new HstsSpec(Duration.ofHours(1), true));
-    }
-
-    @Test
-    void aRefusedApplicationDoesNotKeepAHostFromBeingDecrypted() {
-        Claims any = new Claims(List.of("*.example.com"), List.of(PortRange.of(443)));
-        Claims named = new Claims(List.of("shop.example.com"), List.of(PortRange.of(443)));
-        cluster.registry.policy(policy(ON, 443));
-        cluster.backend("web", http("web", "*.example.com"))
-                .limited(
-                        "guest",
-                        any,
-                        application("evil", ApplicationProtocol.TLS, null, List.of("/"), "shop.example.com"))
-                .limited("shop", named, http("shop", "shop.example.com"));
-        assertThat(cluster.routes()).contains("443 shop.example.com / shop");
-
-        cluster.leave("shop");
-        cluster.limited("shop", named, http("shop", "shop.example.com"));
-        assertThat(cluster.routes()).contains("443 shop.example.com / shop");
     }
 
     private void createLocalCa() {

@@ -134,7 +134,7 @@ class RegistryTokenTest {
     void membersWithTheSameTokenShareAnApplication() {
         cluster.limited("web1", EXAMPLE_COM, http("blog", "a.example.com"))
                 .limited("web2", EXAMPLE_COM, http("blog", "a.example.com"))
-                .limited("web3", EXAMPLE_COM, http("blog", "a.example.com", "b.example.com"));
+                .limited("web3", EXAMPLE_COM, TestCluster.later(http("blog", "a.example.com", "b.example.com")));
 
         assertThat(cluster.membersAt("b.example.com")).containsExactly("web1", "web2", "web3");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / blog", "8080 b.example.com / blog");
@@ -144,7 +144,10 @@ class RegistryTokenTest {
     @Test
     void aWiderTokenDoesNotExtendTheRightsOfANarrowerOne() {
         cluster.limited("narrow", EXAMPLE_COM, http("web", "a.example.com"))
-                .limited("wide", domains("*.example.com", "*.test"), http("web", "a.example.com", "online.bank.test"));
+                .limited(
+                        "wide",
+                        domains("*.example.com", "*.test"),
+                        TestCluster.later(http("web", "a.example.com", "online.bank.test")));
 
         assertThat(cluster.membersAt("online.bank.test")).containsExactly("wide");
     }

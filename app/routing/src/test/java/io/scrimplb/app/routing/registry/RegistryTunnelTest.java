@@ -109,7 +109,7 @@ final class RegistryTunnelTest {
         assertThat(cluster.problems()).singleElement().asString().contains("cannot be reached");
 
         cluster.pass(Duration.ofMinutes(10));
-        assertThat(cluster.endpoints("vpn")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("vpn");
         cluster.pass(Duration.ofHours(1));
         assertThat(cluster.listeners()).containsExactly("8080 Http");
     }
@@ -124,7 +124,7 @@ final class RegistryTunnelTest {
         throughTunnel(http("blog", "blog.test"));
         directly(http("blog", "blog.test"));
 
-        assertThat(cluster.endpoints("removed")).isEmpty();
+        assertThat(cluster.applications()).doesNotContain("removed");
     }
 
     @Test

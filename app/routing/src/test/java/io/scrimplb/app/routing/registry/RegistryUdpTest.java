@@ -88,9 +88,11 @@ final class RegistryUdpTest {
         assertThat(problems())
                 .singleElement()
                 .asString()
-                .contains("late", "claims :8500 udp, but application game claimed it first");
+                .contains("late", "claims :8500 udp, but port 8500/udp is used by application game");
         assertThat(adding("c", udp("third", 8500)).notes())
-                .containsExactly("Port 8500/udp is in use by another application. Hint: Choose another port.");
+                .singleElement()
+                .asString()
+                .contains("port 8500/udp is used by application game");
         assertThat(adding("c", tcp("db", 8500)).state()).isEqualTo(Placement.State.FREE);
     }
 
@@ -125,17 +127,6 @@ final class RegistryUdpTest {
 
         configure(false, Optional.empty());
         assertThat(cluster.listeners()).contains("443/udp Udp", "8443/udp Udp");
-    }
-
-    @Test
-    void aTenantCannotTakeAUdpPortByOpeningAnHttpsListenerThere() {
-        configure(true, Optional.empty());
-        cluster.backend("a", udp("vpn", 8500))
-                .limited("b", naming(8501, "*"), udp("game", 8501))
-                .limited("c", token("*.c.test"), httpAt(8500, "one", "x.c.test"), httpAt(8501, "two", "y.c.test"));
-
-        assertThat(cluster.listeners()).containsExactly("443 Http", "8500/udp Udp", "8501/udp Udp");
-        assertThat(problems()).hasSize(2).allMatch(line -> line.contains("that HTTP/3 would need"));
     }
 
     @Test

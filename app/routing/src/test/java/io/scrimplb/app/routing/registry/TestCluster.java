@@ -14,6 +14,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
@@ -210,7 +211,7 @@ public final class TestCluster {
         Member member = everSeen.get(name);
         other.announced(
                 member,
-                new Announcement(1, null, List.of(applications)),
+                new Announcement(revisions.getOrDefault(name, 1L), null, List.of(applications)),
                 new MemberFacts(claims, Optional.ofNullable(member.address().getAddress())));
     }
 
@@ -426,6 +427,17 @@ public final class TestCluster {
     private static String text(EndpointSpec endpoint) {
         String name = endpoint.member().replaceAll("-[0-9a-f]{8}$", "");
         return endpoint.suspected() || endpoint.leaving() ? name + "?" : name;
+    }
+
+    public List<String> applications() {
+        return registry.status().applications().stream()
+                .map(ApplicationStatus::name)
+                .toList();
+    }
+
+    /** Returns a copy that was defined after the applications of this class. */
+    static Application later(Application application) {
+        return application.withOrigin(new Origin(Origin.Kind.CONFIGURATION, "", 1));
     }
 
     public List<String> listeners() {
