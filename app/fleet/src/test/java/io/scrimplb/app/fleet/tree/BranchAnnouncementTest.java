@@ -18,6 +18,7 @@ import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -110,7 +111,7 @@ class BranchAnnouncementTest {
         assertThat(top.upstream("shop").endpoints())
                 .singleElement()
                 .matches(endpoint -> endpoint.child().isEmpty());
-        assertThat(top.cluster.problems()).anyMatch(problem -> problem.contains("could not authenticate"));
+        assertThat(top.cluster.problems()).anyMatch(problem -> problem.contains("another level"));
 
         top.cluster.announce("direct");
         assertThat(top.upstream("shop").endpoints())
@@ -120,7 +121,7 @@ class BranchAnnouncementTest {
     }
 
     @Test
-    void headersThatBothLevelsAddAreReported() {
+    void aChildIsLeftOutIfBothLevelsWouldAddHeaders() {
         Application adding = SimulatedLevel.application(
                 "shop", null, "{\"filters\":[{\"headers\":{\"response\":{\"add\":{\"X-A\":\"1\"}}}}]}");
         leaf.cluster.backend("host", adding);
@@ -128,8 +129,8 @@ class BranchAnnouncementTest {
 
         top.cluster.backend("direct", adding);
 
-        assertThat(top.upstream("shop").endpoints()).hasSize(2);
-        assertThat(top.cluster.problems()).singleElement().asString().contains("adds them again");
+        assertThat(top.upstream("shop").endpoints()).hasSize(1);
+        assertThat(top.cluster.problems()).singleElement().asString().contains("would run twice");
     }
 
     @Test
@@ -175,8 +176,8 @@ class BranchAnnouncementTest {
         leaf.tell(top);
         top.tell(leaf);
 
-        assertThat(top.cluster.endpoints("shop")).isEmpty();
-        assertThat(leaf.cluster.endpoints("shop")).isEmpty();
+        assertThat(top.cluster.routes()).isEmpty();
+        assertThat(leaf.cluster.routes()).isEmpty();
     }
 
     @Test
@@ -184,9 +185,7 @@ class BranchAnnouncementTest {
         Claims token = new Claims(List.of("evil.test"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
         leaf.cluster.limited("guest", token, TestCluster.http("shop", "evil.test", "shop.example.com"));
 
-        assertThat(leaf.announcement().applications())
-                .singleElement()
-                .satisfies(one -> assertThat(one.domains()).containsExactly("evil.test"));
+        assertThat(leaf.announcement().applications()).isEmpty();
         assertThat(leaf.spec().routes()).extracting(RouteSpec::host).containsOnly("evil.test");
     }
 
@@ -200,23 +199,15 @@ class BranchAnnouncementTest {
         leaf.tell(top);
 
         assertThat(top.cluster.routes()).containsExactly("8080 a.test /a shop", "8080 c.test /a shop");
-        assertThat(leaf.announcement().problems()).singleElement().asString().contains("different paths");
+        assertThat(leaf.cluster.problems()).singleElement().asString().contains("none of its routes");
     }
 
     @Test
-    void bothSidesLimitTheVersions() {
+    void aChildAnnouncesOnlySoManyVersions() {
         IntStream.range(0, 12)
                 .forEach(i -> leaf.cluster.backend("host" + i, SimulatedLevel.application("shop", "1.0." + i, null)));
         assertThat(leaf.announcement().applications()).hasSize(Branch.MAX_VERSIONS);
         assertThat(leaf.announcement().problems()).singleElement().asString().contains("more than 8 versions");
-
-        top.cluster.backend(
-                "liar",
-                IntStream.range(0, 12)
-                        .mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, Branch.State.FIT, false)))
-                        .toArray(Application[]::new));
-        assertThat(top.cluster.endpoints("shop")).hasSize(Branch.MAX_VERSIONS);
-        assertThat(top.cluster.problems()).singleElement().asString().contains("more than 8 versions");
     }
 
     @Test
@@ -245,5 +236,22 @@ class BranchAnnouncementTest {
                 .withVersion("1.0." + patch)
                 .withWeight(1)
                 .withBranch(branch);
+    }
+
+    @Test
+    void aParentKeepsTheProtectedPathOfAVanishedChildClosed() {
+        top.cluster.backend("direct", TestCluster.http("site", "shop.example.com"));
+        leaf.cluster.backend(
+                "host",
+                SimulatedLevel.application("shop", null, "{\"filters\":[{\"allow\":\"10.0.0.0/8\"}]}")
+                        .withPaths(List.of("/admin")));
+        leaf.tell(top);
+        assertThat(top.cluster.routes()).contains("8080 shop.example.com /admin shop");
+
+        top.cluster.leave("leaf");
+        top.cluster.pass(Duration.ofDays(2));
+        top.cluster.pass(Duration.ofDays(2));
+
+        assertThat(top.cluster.routes()).contains("8080 shop.example.com /admin scrimp:closed");
     }
 }

@@ -57,6 +57,7 @@ class ParentPortsTest {
     void aPortLingersAndGoesToNoOtherApplicationForAWhile() {
         ParentPorts ports = new ParentPorts(PortRange.of(20_000), HERE, Map.of());
         serve(ports, "a");
+        cluster.backend("other", TestCluster.http("a", "a.test")).die("other");
 
         assertThat(open(serve(ports, "b"))).containsExactly(20_000);
         cluster.pass(ParentPorts.LINGER);

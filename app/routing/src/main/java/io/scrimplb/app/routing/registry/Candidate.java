@@ -82,12 +82,13 @@ record Candidate(
      * answers. An application that is asleep or being deployed is not dormant.
      */
     boolean isDormant() {
+        if (application().isStopped()) {
+            return source().presence() == Source.Presence.LOST;
+        }
         if (source().isAbsent()) {
             return endpoints.isEmpty();
         }
-        return (application().isContainer() || isChild())
-                && !answers()
-                && !application().isStopped();
+        return (application().isContainer() || isChild()) && !answers();
     }
 
     List<String> hosts() {

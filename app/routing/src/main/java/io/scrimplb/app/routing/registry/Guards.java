@@ -208,7 +208,15 @@ final class Guards {
         all.removeIf(known -> first.protections().stream()
                 .noneMatch(current ->
                         current.layer() == known.layer() && current.hash().equals(known.hash())));
-        application.members().forEach(member -> all.addAll(member.protections()));
+        List<Protection> serving = application.members().stream()
+                .flatMap(member -> member.protections().stream())
+                .toList();
+        if (!all.containsAll(serving)) {
+            // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
+            // load balancer may serve them, and the two would keep overwriting each other's guard.
+            all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
+            all.addAll(serving);
+        }
         all.sort(ORDER);
         Set<String> sources = new HashSet<>();
         all.removeIf(protection -> !sources.add(protection.source()) || sources.size() > MAX_SOURCES);
@@ -219,16 +227,16 @@ final class Guards {
     }
 
     /**
-     * Ends the guard of an unclaimed route if its own application has grown to cover it, as when {@code /admin} is
-     * changed to {@code /}. Returns whether the guard has ended.
+     * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
+     * {@code /}. If its own source has also dropped the protection, the guard ends.
      */
-    boolean endIfCoveredBy(Route route, Candidate covering) {
+    boolean passToCovering(Route route, Candidate covering) {
         Entry entry = entry(route);
         boolean own = entry.application.equals(covering.name())
                 && entry.protections.stream()
                         .allMatch(required -> covering.accessHashes().contains(required.hash())
                                 || (required.layer() == Layer.DEFINITION && isOwnSource(entry, covering)));
-        if (own) {
+        if (own && !covering.isProtected()) {
             entry.protections.clear();
         }
         return own;

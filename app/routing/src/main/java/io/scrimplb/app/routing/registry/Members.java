@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -154,7 +155,7 @@ final class Members {
                 last.advertiseAddress(),
                 last.applications().stream()
                         .map(application ->
-                                application.isContainer() ? application.withPort(Application.NO_PORT) : application)
+                                application.isContainer() ? withoutAddress(application, saved) : application)
                         .toList(),
                 last.tunnel());
         KnownMember known = byId.get(saved.member().id());
@@ -172,6 +173,13 @@ final class Members {
                 byId.remove(saved.member().id());
             }
         }
+    }
+
+    /** A container that was running keeps its place in the order, so that a restart hands its routes to nobody else. */
+    private static Application withoutAddress(Application container, SavedBackend saved) {
+        return container.hasPort() && saved.lastSeen() == null
+                ? container.at(Application.NO_PORT, NamedEndpoint.of(Application.STOPPED, null))
+                : container.withPort(Application.NO_PORT);
     }
 
     /** Drops the absent members that have reached their deadline, have no application, or exceed the limit. */

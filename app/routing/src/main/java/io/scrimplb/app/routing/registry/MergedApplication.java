@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -138,6 +139,9 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
     }
 
     private static boolean isRepeatable(FilterSpec filter) {
+        if (filter instanceof HeadersSpec headers) {
+            return headers.request().add().isEmpty() && headers.response().add().isEmpty();
+        }
         if (filter instanceof AuthSpec auth) {
             return auth.basic().forwardsPassword();
         }

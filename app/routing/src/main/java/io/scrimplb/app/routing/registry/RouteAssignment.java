@@ -178,12 +178,12 @@ final class RouteAssignment {
         guarded.keySet().removeAll(served.keySet());
         for (Route route : guarded.keySet().stream().sorted(Route.ORDER).toList()) {
             boolean wanted = heldBack.containsKey(route) || invalid.contains(route);
-            boolean ended = !wanted
+            boolean covered = !wanted
                     && fallback(route)
-                            .filter(covering -> guards.endIfCoveredBy(route, covering.first()))
+                            .filter(covering -> guards.passToCovering(route, covering.first()))
                             .isPresent();
             // A guard alone opens no port.
-            if (!ended && (wanted || isOpen(ListenPort.of(route)))) {
+            if (!covered && (wanted || isOpen(ListenPort.of(route)))) {
                 close(route, Objects.requireNonNull(guarded.get(route)));
             }
         }

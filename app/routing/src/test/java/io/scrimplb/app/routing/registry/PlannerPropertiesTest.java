@@ -195,29 +195,28 @@ class PlannerPropertiesTest {
     void aGuardedRouteOpensOnlyThroughItsOwnSourceItsOverrideOrARemoval() {
         record Served(String name, String machine, String id) {}
         forAllHistories(history -> {
-            Map<String, Set<Served>> guarded = new HashMap<>();
+            Map<String, Set<Served>> protectors = new HashMap<>();
+            Set<String> guarded = new HashSet<>();
             return () -> {
                 ProxySpec spec = history.cluster.registry.spec();
                 for (String url : URLS) {
-                    Set<Served> before = guarded.computeIfAbsent(url, first -> new HashSet<>());
+                    Set<Served> before = protectors.computeIfAbsent(url, first -> new HashSet<>());
                     boolean opened = before.stream().anyMatch(served -> {
                         Application now = history.sources.get(served.machine()).get(served.id());
                         return served.name().equals(history.openedName)
                                 || (now != null && !now.isClosed() && opensOrCovers(history, now, served.name(), url));
                     });
                     if (opened) {
-                        before.clear();
+                        guarded.remove(url);
                     }
                     String answer = Definitions.answer(spec, url);
-                    if (!before.isEmpty()) {
-                        assertThat(answer)
-                                .as(
-                                        "%s, guarded for %s, with the routes %s and the guards %s",
-                                        url, before, history.cluster.routes(), history.cluster.guards)
-                                .doesNotEndWith("open");
+                    if (answer.endsWith("open")) {
+                        assertThat(guarded).as("guarded for %s", before).doesNotContain(url);
+                        before.clear();
                     }
                     if (answer.endsWith("protected")
                             && history.cluster.routes().toString().contains("8080 " + url.replace("/", " /") + " ")) {
+                        guarded.add(url);
                         UpstreamSpec upstream = Definitions.lookUp(spec, url).orElseThrow();
                         history.sources.forEach((machine, own) -> own.forEach((id, application) -> {
                             if (application.name().equals(upstream.name()) && !application.isClosed()) {

@@ -5,11 +5,9 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.RouteSpec;

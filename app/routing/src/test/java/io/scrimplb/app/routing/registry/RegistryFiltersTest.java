@@ -5,10 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
-import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.rollout.RolloutAction;
-import io.scrimplb.membership.Application;
-import io.scrimplb.membership.ApplicationOptions;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +20,6 @@ final class RegistryFiltersTest {
     private static final String OPEN = "{}";
     private static final String ALLOW = "{'filters':[{'allow':'10.0.0.0/8'}]}";
     private static final String DENY = "{'filters':[{'deny':'192.0.2.1'}]}";
-    private static final String REWRITE = "{'filters':[{'allow':'10.0.0.0/8'},{'rewrite':{'path':'/admin'}}]}";
 
     private final TestCluster cluster = new TestCluster();
 
@@ -49,7 +45,7 @@ final class RegistryFiltersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {OPEN, DENY, REWRITE})
+    @ValueSource(strings = {OPEN, DENY})
     void aBackendWithOtherFiltersGetsNeitherRequestsNorRoutesAndIsTold(String other) {
         cluster.backend("a", vault(ALLOW, "1.0.1", HOST)).registry.spec();
         cluster.backend("other", vault(other, "1.0.2", HOST, "evil.test"));

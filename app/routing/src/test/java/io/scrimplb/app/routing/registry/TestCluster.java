@@ -10,11 +10,11 @@ import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.Origin;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
@@ -216,7 +216,7 @@ public final class TestCluster {
     }
 
     /** A backend's whole host fails, so nothing there accepts connections. */
-    void die(String name) {
+    public void die(String name) {
         leave(name);
         registry.endpointsToCheck();
         registry.checked(endpoint(name), false);
