@@ -51,11 +51,11 @@ public final class PlacementAnswers implements MembershipEvents {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }
+        if (inquiry.question() == Inquiry.Question.REMOVING) {
+            control.afterAnnouncements(registry -> release(registry, member, inquiry));
+            return;
+        }
         var unused = control.change(registry -> {
-            if (inquiry.question() == Inquiry.Question.REMOVING) {
-                release(registry, member, inquiry);
-                return false;
-            }
             waiting.remove(member.id());
             if (registry.spec().equals(control.spec())) {
                 registry.placement(member, inquiry, this::isOpen)

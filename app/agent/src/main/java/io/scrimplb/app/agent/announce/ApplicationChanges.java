@@ -29,9 +29,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -57,10 +62,11 @@ public final class ApplicationChanges implements MembershipEvents {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     /**
-     * The delay before asking the load balancers about an application again. It grows with each retry to stay within
-     * their rate limit, which is about four messages per second for each backend.
+     * The delay before asking the load balancers about an application again.
      */
     private static final Backoff ASK_AGAIN = Backoff.ofMillis(50, 1_000);
+
+    private static final String NO_ANSWER = "no load balancer is responding; run 'scrimp doctor' to find the cause";
 
     /** Thrown when a change is rejected. The message explains the reason to the user. */
     public static final class RefusedException extends Exception {
@@ -457,7 +463,7 @@ public final class ApplicationChanges implements MembershipEvents {
                                 + announcer.problems(inquiry.subject()).stream()
                                         .findFirst()
                                         .orElse("check 'scrimp status' for the reason")
-                        : "no load balancer is responding; run 'scrimp doctor' to find the cause");
+                        : NO_ANSWER);
     }
 
     /**
@@ -468,15 +474,17 @@ public final class ApplicationChanges implements MembershipEvents {
     private void inquire(Inquiry inquiry, int round) {
         cluster.get().ifPresent(joined -> {
             ClusterView view = joined.view();
-            List<Member> asked = view.self().role() == Role.LOAD_BALANCER
-                    ? List.of(view.self())
-                    : view.members().stream()
-                            .filter(member -> member.role() == Role.LOAD_BALANCER)
-                            .toList();
+            List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : loadBalancers(view);
             if (!asked.isEmpty()) {
                 joined.inquire(asked.get(round % asked.size()).id(), inquiry);
             }
         });
+    }
+
+    private static List<Member> loadBalancers(ClusterView view) {
+        return view.members().stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .toList();
     }
 
     private @Nullable Placement poll(long untilNanos) throws RefusedException {
@@ -532,7 +540,52 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
+    /**
+     * Reports a removal to every load balancer. One that heard of it only from a peer might still have the definition,
+     * and would guard its routes again.
+     */
     private Placement release(String nameOrUrl) throws RefusedException {
-        return ask(new Inquiry(++lastNumber, Inquiry.Question.REMOVING, nameOrUrl, ""));
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        Map<String, Long> numbers = new HashMap<>();
+        Map<Long, Placement> received = new HashMap<>();
+        answers.clear();
+        for (int round = 1; System.nanoTime() - end < 0; round++) {
+            Set<Long> awaited = new HashSet<>();
+            for (Member balancer :
+                    cluster.get().map(joined -> loadBalancers(joined.view())).orElse(List.of())) {
+                long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
+                if (!received.containsKey(number)) {
+                    awaited.add(number);
+                    var inquiry = new Inquiry(number, Inquiry.Question.REMOVING, nameOrUrl, "");
+                    cluster.get().ifPresent(joined -> joined.inquire(balancer.id(), inquiry));
+                }
+            }
+            if (awaited.isEmpty() && !received.isEmpty()) {
+                break;
+            }
+            received.putAll(collect(awaited, ASK_AGAIN.after(round)));
+        }
+        return received.values().stream()
+                .max(Comparator.comparing(answer -> answer.state() == Placement.State.RELEASED))
+                .orElseThrow(() -> new RefusedException(NO_ANSWER));
+    }
+
+    /** Returns the first answer to each of the numbered inquiries that is answered in time. */
+    private Map<Long, Placement> collect(Set<Long> numbers, Duration limit) throws RefusedException {
+        long end = System.nanoTime() + limit.toNanos();
+        Map<Long, Placement> received = new HashMap<>();
+        for (Placement answer = poll(end); answer != null; answer = poll(end)) {
+            if (!numbers.contains(answer.number())) {
+                continue;
+            }
+            if (answer.state() == Placement.State.REFUSED) {
+                throw new RefusedException(String.join(" ", answer.notes()));
+            }
+            received.putIfAbsent(answer.number(), answer);
+            if (received.size() == numbers.size()) {
+                break;
+            }
+        }
+        return received;
     }
 }

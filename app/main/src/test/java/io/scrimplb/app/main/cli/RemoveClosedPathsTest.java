@@ -101,6 +101,10 @@ class RemoveClosedPathsTest {
             }
         }
 
+        String adminUrl() {
+            return "http://a.test:" + port + "/admin";
+        }
+
         int admin() throws IOException {
             return get("a.test", "/admin");
         }
@@ -109,15 +113,40 @@ class RemoveClosedPathsTest {
             await().untilAsserted(() -> assertThat(admin()).isEqualTo(status));
         }
 
-        /** The exit code, and all that was printed. */
         String scrimp(String... line) {
-            StringWriter text = new StringWriter();
-            PrintWriter out = new PrintWriter(text, true);
-            int code = new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
-                    .run(Stream.concat(Stream.of(line), Stream.of("-c", file.toString()))
-                            .toArray(String[]::new));
-            return code + " " + text;
+            return run(line, "-c", file.toString());
         }
+    }
+
+    /** A backend in the cluster "one". */
+    private final class Host {
+        final Path apps = Files.createDirectory(directory.resolve("backend.d"));
+        final Path file = directory.resolve("backend.yaml");
+        final Backend process;
+
+        Host() throws Exception {
+            Files.writeString(
+                    file,
+                    "{%s, admin-address: '127.0.0.1:0', admin-token: %s, backend-config: {application-config-dir: %s}}"
+                            .formatted(member("one"), "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc", apps));
+            await().until(() -> Files.exists(directory.resolve("one.seeds")));
+            process = Backend.start(load(file, Role.BACKEND), Optional.of(directory.resolve("backend")));
+            running.push(process);
+        }
+
+        String scrimp(String... line) {
+            String address = "127.0.0.1:" + process.adminAddress().orElseThrow().getPort();
+            return run(line, "-c", file.toString(), "--admin-address", address);
+        }
+    }
+
+    /** Returns the exit code, and all that was printed. */
+    private static String run(String[] line, String... options) {
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text, true);
+        int code = new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
+                .run(Stream.concat(Stream.of(line), Stream.of(options)).toArray(String[]::new));
+        return code + " " + text;
     }
 
     @BeforeEach
@@ -165,8 +194,8 @@ class RemoveClosedPathsTest {
 
         assertThat(lb.admin()).isEqualTo(CLOSED);
         assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
-        await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp remove admin"));
-        assertThat(lb.scrimp("remove", "admin")).startsWith("0 removed admin");
+        await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp remove " + lb.adminUrl()));
+        assertThat(lb.scrimp("remove", lb.adminUrl())).startsWith("0 removed");
         assertThat(lb.admin()).isEqualTo(OPEN);
         lb.startAgain();
         assertThat(lb.admin()).isEqualTo(OPEN);
@@ -192,8 +221,9 @@ class RemoveClosedPathsTest {
         await().untilAsserted(() -> assertThat(lb.scrimp("status").replaceAll("\\s+", " "))
                 .contains("cannot reach its container engine", "admin stays closed", "do not remove the application"));
         backend.close();
-        await().untilAsserted(() ->
-                assertThat(lb.scrimp("status")).contains("scrimp remove admin").doesNotContain("engine"));
+        await().untilAsserted(() -> assertThat(lb.scrimp("status"))
+                .contains("scrimp remove " + lb.adminUrl())
+                .doesNotContain("engine"));
     }
 
     @Test
@@ -221,8 +251,8 @@ class RemoveClosedPathsTest {
         lb.startAgain();
         running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
 
-        await().untilAsserted(() -> assertThat(lb.scrimp("status").replaceAll("\\s+", " "))
-                .contains("restrictions that a newer container set"));
+        await().untilAsserted(() ->
+                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("lacks the access filters"));
         assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
     }
 
@@ -248,7 +278,7 @@ class RemoveClosedPathsTest {
         Files.writeString(
                 lb.apps.resolve("open.scrimp.yaml"),
                 "{name: open, domains: a.test, paths: /admin, port: " + site + "}");
-        await().until(() -> lb.scrimp("status").contains("claimed it first"));
+        await().until(() -> lb.scrimp("status").contains("admin takes precedence"));
 
         Files.delete(file);
         lb.awaitAdmin(CLOSED);
@@ -262,7 +292,7 @@ class RemoveClosedPathsTest {
     @Test
     void aFileWithATypoFromTheStartClosesItsHostUntilItIsCorrected() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("lb.d"));
-        define(apps, "name: admin, domains: b.test, filtres: [{allow: 192.0.2.0/24}");
+        define(apps, "name: admin, domains: b.test, filtres: [{allow: 192.0.2.0/24}]");
         Balancer lb = new Balancer("lb", "one");
 
         assertThat(lb.get("b.test", "/")).isEqualTo(CLOSED);
@@ -272,61 +302,48 @@ class RemoveClosedPathsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"domains: '${DOMAIN}'", "domains: 'a,test'", "website: a.test"})
-    void aFileWhoseDomainCannotBeReadClosesItsPathOnTheSitesOfItsOwner(String domain) throws Exception {
-        Path apps = Files.createDirectory(directory.resolve("lb.d"));
-        Files.writeString(apps.resolve("shop.scrimp.yaml"), "{name: shop, domains: a.test, port: " + site + "}");
-        define(apps, "name: admin, paths: /admin, filters: [{alow: 192.0.2.0/24}], " + domain);
+    @ValueSource(strings = {"domains: '${DOMAIN}'", "domains: 'a,test'", "website: a.test", "domains: ["})
+    void aServedFileWhoseDomainCanNoLongerBeReadLeavesItsPathClosed(String domain) throws Exception {
         Balancer lb = new Balancer("lb", "one");
+        define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
 
-        assertThat(lb.admin()).isEqualTo(CLOSED);
+        define(lb.apps, PROTECTED.replace("domains: a.test", domain));
+        lb.startAgain();
+
+        assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
         assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
+    }
 
-        define(apps, PROTECTED.replace("a.test", "b.test"));
+    @Test
+    void aBackendClosesThePathOfItsBrokenFileWhileThatExists() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path file = define(new Host().apps, PROTECTED.replace("allow", "alow"));
+        lb.awaitAdmin(CLOSED);
+
+        Files.delete(file);
+
         lb.awaitAdmin(OPEN);
     }
 
     @Test
-    void aProtectedFileThatOnlyAnEarlierVersionHasServedLeavesItsPathClosed() throws Exception {
-        Files.writeString(
-                Files.createDirectories(directory.resolve("lb/cluster")).resolve("backends.json"), """
-                {"cluster":"one-0000","written":"2020-01-01T00:00:00Z","backends":[{"own":true,"name":"vm","address":"127.0.0.1",
-                 "port":37985,"told":{"v":1,"type":"knowledge","member":"889bf0fc-d27b-97ab-2c85-79169503b812","revision":2,
-                 "complete":true,"address":"127.0.0.1","applications":[{"name":"admin","domains":["a.test"],"paths":["/admin"],
-                 "application-port":3000,"protocol":"http","weight":100,
-                 "settings":["{\\"filters\\":[{\\"allow\\":\\"192.0.2.0/24\\"}]}"]}]}}]}""");
+    void aRemovalOnABackendOpensThePathOnBothLoadBalancers() throws Exception {
+        Balancer first = new Balancer("first", "one");
+        Host host = new Host();
+        List<Balancer> both = List.of(first, new Balancer("second", "one"));
 
-        Balancer lb = new Balancer("lb", "one");
-        assertThat(lb.admin()).isEqualTo(CLOSED);
+        for (int round = 0; round < 4; round++) {
+            Path file = define(host.apps, PROTECTED);
+            both.forEach(lb -> lb.awaitAdmin(FORBIDDEN));
+            if (round == 0) {
+                Files.delete(file);
+                both.forEach(lb -> lb.awaitAdmin(CLOSED));
+            }
 
-        lb.startAgain();
-        assertThat(lb.admin()).isEqualTo(CLOSED);
-    }
+            assertThat(host.scrimp("remove", "admin")).startsWith("0 removed admin");
 
-    @Test
-    void aBackendClosesThePathOfItsBrokenFileAndCanReopenIt() throws Exception {
-        Balancer lb = new Balancer("lb", "one");
-        Path apps = Files.createDirectory(directory.resolve("backend.d"));
-        Path file = define(apps, PROTECTED.replace("allow", "alow"));
-        Path config = Files.writeString(
-                directory.resolve("backend.yaml"),
-                "{%s, admin-address: '127.0.0.1:0', admin-token: %s, backend-config: {application-config-dir: %s}}"
-                        .formatted(member("one"), "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc", apps));
-        await().until(() -> Files.exists(directory.resolve("one.seeds")));
-        Backend backend = Backend.start(load(config, Role.BACKEND), Optional.of(directory.resolve("backend")));
-        running.push(backend);
-        lb.awaitAdmin(CLOSED);
-
-        Files.delete(file);
-        await().until(() -> lb.scrimp("status").contains("Define the application again"));
-        assertThat(lb.admin()).isEqualTo(CLOSED);
-
-        PrintWriter out = new PrintWriter(new StringWriter());
-        String address = "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort();
-        assertThat(new ScrimpProgram(new DefaultRoleRunner(out), Map.of(), List.of(), out, out, () -> false)
-                        .run(new String[] {"remove", "admin", "-c", config.toString(), "--admin-address", address}))
-                .isZero();
-        assertThat(lb.admin()).isEqualTo(OPEN);
+            both.forEach(lb -> lb.awaitAdmin(OPEN));
+        }
     }
 
     @Test

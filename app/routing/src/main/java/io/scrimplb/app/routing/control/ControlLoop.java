@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -247,6 +248,11 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         return done;
     }
 
+    /** Runs a short task that reads the registry, once the announcements received so far have been applied. */
+    public void afterAnnouncements(Consumer<Registry> task) {
+        mailbox.post(new Mailbox.OrderedEvent(task));
+    }
+
     /** Runs a short task on the control thread, after the pending events. */
     public void execute(Runnable task) {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
@@ -389,6 +395,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             }
             if (event instanceof Mailbox.MaterialEvent certificates) {
                 return registry.material(certificates.material());
+            }
+            if (event instanceof Mailbox.OrderedEvent ordered) {
+                ordered.task().accept(registry);
             }
             if (event instanceof Mailbox.ClusterProblemEvent found) {
                 problemTracker.fromCluster(found.problem(), clock.instant());

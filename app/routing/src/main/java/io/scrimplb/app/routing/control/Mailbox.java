@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,9 @@ final class Mailbox {
 
     /** @param change modifies the registry, and returns true if the proxy's configuration may need an update */
     record RegistryEvent(Predicate<Registry> change) implements Event {}
+
+    /** A task that waits with the announcements while they are throttled, so that it cannot overtake them. */
+    record OrderedEvent(Consumer<Registry> task) implements Event {}
 
     record MaterialEvent(TlsMaterial material) implements Event {}
 
@@ -134,7 +138,7 @@ final class Mailbox {
      */
     @Nullable
     List<Event> takeOthers(long timeoutNanos) throws InterruptedException {
-        return take(timeoutNanos, event -> !(event instanceof AnnouncementEvent));
+        return take(timeoutNanos, event -> !(event instanceof AnnouncementEvent || event instanceof OrderedEvent));
     }
 
     private @Nullable List<Event> take(long timeoutNanos, Predicate<Event> wanted) throws InterruptedException {

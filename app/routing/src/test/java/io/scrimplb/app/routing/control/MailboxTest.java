@@ -39,6 +39,16 @@ class MailboxTest {
     }
 
     @Test
+    void anOrderedTaskDoesNotOvertakeAThrottledAnnouncement() throws Exception {
+        mailbox.announced(WEB, new Announcement(1, null, List.of()), FACTS);
+        mailbox.post(new Mailbox.OrderedEvent(registry -> {}));
+
+        assertThat(mailbox.takeOthers(0)).isEmpty();
+        assertThat(mailbox.take(0))
+                .hasExactlyElementsOfTypes(Mailbox.AnnouncementEvent.class, Mailbox.OrderedEvent.class);
+    }
+
+    @Test
     void viewsDoNotIncreaseTheNumberOfWaitingAnnouncements() throws Exception {
         for (int revision = 1; revision <= 100; revision++) {
             mailbox.view(new ClusterView(WEB, List.of(WEB), Set.of()));
