@@ -639,8 +639,8 @@
       <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see CONTRIBUTING.md. -->
       <id>mutation</id>
       <properties>
-        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.config.ApplicationOwner,*.registry.Claim*,*.registry.ApplicationNames,*.registry.RouteAssignment,*.registry.Token*,*.registry.FilterHolders</targetClasses>
-        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.ClaimOrderTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*Owner*Test,*.RegistryTokenTest,*.TokenDomainsTest,*.RegistryFiltersTest,*.RegistryTlsTest,*.RegistryRulesTest,*.RegistryRemovalTest,*.RegistryUdpTest</targetTests>
+        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.registry.Admission,*.registry.Candidate,*.registry.ClaimPolicy,*.registry.Guards,*.registry.MergedApplication,*.registry.Planner,*.registry.RouteAssignment</targetClasses>
+        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*.registry.*Test</targetTests>
       </properties>
       <build>
         <plugins>

@@ -10,7 +10,7 @@
 
   <artifactId>scrimp-routing</artifactId>
   <name>Scrimp LB: routing</name>
-  <description>From the offers of all sources to the spec of the proxy: owners, versions, leases and tunnels</description>
+  <description>From the definitions of all sources to the spec of the proxy: the planner, versions, leases and tunnels</description>
 
   <dependencies>
     <dependency>

@@ -53,7 +53,7 @@ public record ApplicationUsage(
     /**
      * The usage of one endpoint.
      *
-     * @param name the {@link Application#endpointName}
+     * @param name the endpoint's name in the member's announcement
      * @param works whether the load balancer has connected to the endpoint and knows of no failure
      * @param requests the number of in-flight requests, excluding streams
      * @param streams the number of WebSockets and other long-lived connections or responses

@@ -8,8 +8,7 @@ import java.util.Set;
  * requests still in flight.
  *
  * @param number a positive, increasing sequence number
- * @param leaving whether the backend is about to leave the cluster. Its applications remain usable as a last resort;
- *     see {@link MemberDocument#leaving()}
+ * @param leaving whether the backend is about to leave the cluster. Its applications remain usable as a last resort
  * @param applications the applications that are stopping and must get no new requests
  * @param holds the applications being deployed or put to sleep, by name
  */

@@ -28,7 +28,7 @@ public final class EjectionState {
 
     /**
      * An endpoint that stops responding is ejected after about 10 s, but may only be busy. It counts as dead after
-     * another 50 s, which adds up to the usual 60 s response timeout.
+     * another 50 s.
      */
     static final long BUSY_NANOS = 50_000_000_000L;
 

@@ -57,7 +57,7 @@ public interface ControlOutput {
      * Called when the set of hosts eligible for a certificate changes. A host is eligible if it belongs to an
      * application, is served with TLS, and is allowed by both the operator and the member's token.
      *
-     * @param hosts all eligible hosts in lower case, mapped to the rights of their owners. May include wildcards such
+     * @param hosts all eligible hosts in lower case, mapped to the rights of their sources. May include wildcards such
      *     as {@code *.example.com}, but never {@code *}
      */
     default void certificateHosts(Map<String, Claims> hosts) {}

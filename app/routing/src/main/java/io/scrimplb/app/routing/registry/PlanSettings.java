@@ -7,7 +7,8 @@ import java.util.Set;
 /**
  * What the planner has to know about this load balancer.
  *
- * @param ownCluster the names of this cluster's load balancers, as in {@link Branch#path}
+ * @param ownCluster the names of this cluster's load balancers, as in {@link
+ *     io.scrimplb.app.model.application.Branch#path}
  * @param unreachable the endpoints of absent members that did not accept a connection
  */
 public record PlanSettings(

@@ -37,7 +37,7 @@ load-balancer-config:
       protocol: HTTP
       domains: [old.example.com]
   limits: { header-bytes: 32k, header-count: 100, connections: 20000, memory: auto }
-  timeouts: { client-header: 10s, client-idle: 60s, connect: 3s, first-byte: 60s, tunnel-idle: 1h, drain: 30s }
+  timeouts: { client-header: 10s, client-idle: 60s, connect: 3s, first-byte: 10m, tunnel-idle: 1h, drain: 30s }
   access-log: { format: json, target: stdout }
 backend-config:
   application-config-dir: /etc/scrimplb/apps.d
