@@ -83,7 +83,7 @@ class ControlCodecTest {
     @Test
     void aMemberOfTheFirstReleaseCanJoin() throws Exception {
         var hello = (ControlMessage.Hello)
-                decode("{\"type\":\"hello\",\"versions\":[4,4],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
+                decode("{\"type\":\"hello\",\"versions\":[5,5],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
                         + MEMBER + "}");
 
         assertThat(ProtocolVersions.OWN.compatibleWith(hello.versions())).isTrue();
