@@ -325,12 +325,11 @@ final class QuicTest {
     @Test
     void theHostChoosesTheCertificateAlsoAfterItsRenewal() throws Exception {
         CertificateSpec renewed = TestAuthority.SHARED.rsa(HOST);
- proxy.start(spec());
+        proxy.start(spec());
         QuicPeer before = client(proxy.address(SECURE), "X25519MLKEM768");
         assertThat(before.connection().sslEngine().getSession().getPeerCertificates()[0])
                 .isEqualTo(OF_HOST.chain().get(0));
 
-        
         proxy.swap(spec(true, FIRST, renewed));
 
         assertThat(client().connection().sslEngine().getSession().getPeerCertificates()[0])

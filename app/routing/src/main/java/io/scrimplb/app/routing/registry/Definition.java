@@ -20,7 +20,7 @@ public record Definition(Application application, Source source, List<InetSocket
     /** Returns the identity of the source, which survives edits, restarts and re-created containers. */
     String identity() {
         Origin origin = application.origin();
-        return origin.kind().name() + ' ' + source.machine() + ' ' + origin.id();
+        return source.machine() + ' ' + origin.kind().name() + ' ' + origin.id();
     }
 
     long timeMillis() {

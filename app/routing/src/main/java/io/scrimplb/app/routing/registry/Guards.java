@@ -1,8 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.Guard.Layer;
 import io.scrimplb.app.routing.registry.Guard.Protection;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -88,7 +92,12 @@ final class Guards {
         List<Route> added = candidate.routes().stream()
                 .filter(route -> !reserved.contains(route))
                 .toList();
-        return reserved.size() + added.size() <= Guard.MAX_ROUTES && reserved.addAll(added);
+        return reserved.size() + added.size() <= limitFor(candidate) && reserved.addAll(added);
+    }
+
+    /** Guards outlast a revocation, so limited credentials must leave room for the operator. */
+    static int limitFor(Candidate candidate) {
+        return candidate.source().isLimited() ? Guard.MAX_ROUTES / 2 : Guard.MAX_ROUTES;
     }
 
     /** Lifts the protection that the operator has taken out of overrides. */
@@ -142,17 +151,36 @@ final class Guards {
         return Optional.empty();
     }
 
-    private static boolean satisfies(Candidate candidate, Entry entry, Protection required) {
-        for (Protection offered : candidate.protections()) {
-            // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
-            // password of its override, only because it has always had a deny list.
-            boolean isNew =
-                    entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
-            if (offered.hash().equals(required.hash()) || (isNew && offered.timeMillis() > required.timeMillis())) {
-                return true;
-            }
-        }
-        return required.layer() == Layer.DEFINITION && isOwnSource(entry, candidate);
+    private boolean satisfies(Candidate candidate, Entry entry, Protection required) {
+        return candidate.protections().stream()
+                        .anyMatch(offered ->
+                                offered.hash().equals(required.hash()) || replaces(candidate, offered, entry, required))
+                || (required.layer() == Layer.DEFINITION && isOwnSource(entry, candidate));
+    }
+
+    private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
+        boolean later = offered.timeMillis() > required.timeMillis();
+        boolean sameSource = offered.source().equals(required.source());
+        // A file that is restored from a backup has its old time. An old container, however, may merely have restarted.
+        boolean restored = sameSource
+                && offered.layer() == Layer.DEFINITION
+                && !candidate.application().isContainer()
+                && !candidate.source().isAbsent();
+        // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
+        // password of its override, only because it has always had an allow list.
+        boolean isNew =
+                entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
+        return (later && sameSource) || ((later || restored) && isNew && restrictsEveryRequest(candidate));
+    }
+
+    /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
+    private boolean restrictsEveryRequest(Candidate candidate) {
+        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
+        return candidate.settings().filters().stream()
+                .filter(filter -> !defaults.contains(filter))
+                .anyMatch(filter -> filter instanceof AuthSpec
+                        || filter instanceof AllowSpec
+                        || filter instanceof ClientCertificateSpec);
     }
 
     /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */
@@ -240,6 +268,12 @@ final class Guards {
             entry.protections.clear();
         }
         return own;
+    }
+
+    /** Returns whether only the definitions of one machine have guarded a route. */
+    boolean isSetOnlyBy(Route route, Source machine) {
+        return entry(route).protections.stream()
+                .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
     }
 
     /** Ends a route's guard for {@code scrimp remove}. */

@@ -142,7 +142,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
 
     /**
      * Returns the changes that end the guards, and drop the absent definitions, of an application or a URL. Routes that
-     * a present source still serves are left alone, and so are routes outside the asker's credential.
+     * a present source still serves are left alone. A limited machine can end only its own guards.
      */
     public List<Guard> removals(String nameOrUrl, Collection<Guard> storedGuards, Instant now) {
         var guards = new Guards(storedGuards, plan.settings().policy());
@@ -166,7 +166,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
             boolean named = name.equals(nameOrUrl)
                     || hasUrl(route, nameOrUrl)
                     || heldBack.stream().anyMatch(other -> Guards.overlap(route, other));
-            if (asker.allows(route) && named) {
+            if (named && asker.allows(route) && (!asker.isLimited() || guards.isSetOnlyBy(route, asker))) {
                 guards.remove(route, name);
             }
         });

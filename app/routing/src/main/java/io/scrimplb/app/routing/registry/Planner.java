@@ -81,7 +81,7 @@ public final class Planner {
                 byName.computeIfAbsent(candidate.name(), name -> new ArrayList<>())
                         .add(candidate);
             } else {
-                findings.add(candidate.definition(), RegistryProblem.TOO_MANY_GUARDS.of(Guard.MAX_ROUTES));
+                findings.add(candidate.definition(), RegistryProblem.TOO_MANY_GUARDS.of(Guards.limitFor(candidate)));
                 refusals.add(new Admission.Refusal(candidate.definition(), candidate.routes()));
             }
         }

@@ -201,8 +201,9 @@ public enum RegistryProblem implements ProblemCode {
             "application {holder} takes precedence there.",
             "Give one of the two applications another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
-            "it lacks the access filters with which that route was served for {holder}, so clients get 503.",
-            "Protect the application, or run 'scrimp remove {url}' to open the route.")),
+            "it lacks the access filters with which that route was served for {holder}.",
+            "Give it a password or an allow list. If the protected definition is gone, you can open the route"
+                    + " with 'scrimp remove {url}'.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     HOST_PASSED_THROUGH(lostClaim(
             "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),

@@ -402,4 +402,45 @@ class GuardsTest {
         assertThat(Definitions.answer(next.spec(), URL)).isEqualTo("503");
         assertThat(Definitions.answer(next.spec(), "a.test/")).isEqualTo("site open");
     }
+
+    @Test
+    void aLaterRuleForOnePathDoesNotReplaceTheProtectionOfAnotherSource() {
+        run("one", ADMIN);
+        run("two", file("zz", URL, "{\"filters\": [{\"when\": {\"paths\": \"/admin/.git\"}, \"respond\": 404}]}", 20));
+
+        assertThat(run("one")).isEqualTo("503");
+        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+    }
+
+    @Test
+    void aProtectedFileCanBeRestoredWithItsOldTime() {
+        run("one", file("admin", URL, OTHER_ALLOW, 11));
+
+        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+    }
+
+    @Test
+    void aLimitedMachineEndsOnlyItsOwnGuards() {
+        run("one", ADMIN);
+        run("one");
+        cluster.limited("shop", token("a.test"), file("admin", "a.test/own", ALLOW, 1))
+                .registry
+                .spec();
+        cluster.limited("shop", token("a.test"));
+
+        assertThat(remove("shop", "admin")).isEqualTo("503");
+        assertThat(Definitions.answer(cluster.registry.spec(), "a.test/own")).isEqualTo("site open");
+    }
+
+    @Test
+    void aLimitedMachineCannotFillTheTable() {
+        List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES)
+                .mapToObj(number -> "h" + number + ".test")
+                .toList();
+        cluster.limited("shop", token("*.test"), file("many", URL, ALLOW, 1).withDomains(hosts))
+                .registry
+                .spec();
+
+        assertThat(run("one", ADMIN)).isEqualTo("admin protected");
+    }
 }

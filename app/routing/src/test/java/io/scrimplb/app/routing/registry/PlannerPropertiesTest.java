@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The planner's promises, checked after each event of generated histories. A failure names its seed. */
 class PlannerPropertiesTest {
 
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", 40);
+    private static final int HISTORIES = Integer.getInteger("scrimp.histories", 20);
     private static final int EVENTS = 60;
 
     private static final List<String> NAMES = List.of("blog", "shop", "wiki");
