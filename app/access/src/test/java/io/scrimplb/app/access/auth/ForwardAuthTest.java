@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.access.auth.AuthSite.Response;
 import io.scrimplb.app.access.auth.AuthSite.Seen;
+import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AuthSpec;
@@ -411,12 +412,12 @@ final class ForwardAuthTest {
     void noLimitedBackendAnswersAtTheHostOfALoginEvenIfNobodyElseDoes(String keys) throws Exception {
         site.operator("app", APP + "/", "").configure(logins(keys)).limited("wide", "*.example.com/", "");
         assertThat(site.get("other.example.com/").status()).isEqualTo(200);
-        assertThat(site.get("auth.example.com/").status()).isEqualTo(404);
+        assertThat(site.get("auth.example.com/").status()).isEqualTo(503);
 
         site.limited("narrow", "auth.example.com/realms/home/.well-known", "");
         assertThat(site.get("auth.example.com/realms/home/.well-known/x").status())
-                .isEqualTo(404);
-        assertThat(site.problems()).anyMatch(line -> line.contains("host is used by the login sso"));
+                .isEqualTo(503);
+        assertThat(site.problems()).anyMatch(line -> line.contains("belongs to the login sso"));
 
         site.operator("provider", "*.example.com/", "");
         assertThat(site.get("auth.example.com/").status()).isEqualTo(200);
@@ -494,11 +495,13 @@ final class ForwardAuthTest {
     }
 
     @Test
-    void aLimitedBackendCannotDefineALogin() throws IOException {
-        site.limited("shop", "shop.example.com/", PROTECTED + ", " + logins("'url': 'http://10.0.0.1/'"));
+    void aBackendCannotDefineALogin() {
+        String settings = "{" + PROTECTED + ", " + logins("'url': 'http://10.0.0.1/'") + "}";
 
-        assertThat(site.get("shop.example.com/").status()).isEqualTo(302);
-        assertThat(asked).hasSize(1);
+        assertThat(TestSettings.refusals(settings.replace('\'', '"')))
+                .singleElement()
+                .asString()
+                .contains("logins", "unknown key");
     }
 
     @Test

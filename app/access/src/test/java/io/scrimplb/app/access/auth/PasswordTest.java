@@ -296,16 +296,18 @@ final class PasswordTest {
             {'login': 'http://10.0.0.1/'}                   | login
             {'url': 'http://10.0.0.1/'}                     | unknown key
             """)
-    void aFilterThatIsNotValidIsRefusedAndServesNobody(String auth, String message) throws IOException {
+    void aFilterThatIsNotValidIsRefusedInAFileAndInAnAnnouncement(String auth, String message) throws IOException {
         String filters = "'filters': [{'auth': "
                 + auth.replace("COSTLY", HASH.replace("$04", "$15")).replace("HASH", HASH) + "}]";
 
         assertThatThrownBy(() -> AuthSite.load(directory, filters))
                 .hasMessageContaining(message)
                 .hasMessageNotContaining("hunter2");
-        site.limited("shop", "shop.test/", filters);
-        assertThat(site.cluster.registry.spec().upstreams())
-                .allMatch(one -> one.endpoints().isEmpty());
+        assertThat(TestSettings.refusals("{" + filters.replace('\'', '"') + "}"))
+                .singleElement()
+                .asString()
+                .contains("auth")
+                .doesNotContain("hunter2");
     }
 
     @Test

@@ -45,7 +45,7 @@ public final class TestSettings {
     }
 
     /** Returns why a load balancer refuses an application that a member announces with the settings in a JSON object. */
-    static List<String> refusals(String json) {
+    public static List<String> refusals(String json) {
         String valid = AnnouncementCodec.encode(
                         new Announcement(1, null, List.of(Application.named("a").withPort(80))))
                 .text();

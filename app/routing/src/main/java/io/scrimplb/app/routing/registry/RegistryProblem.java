@@ -204,6 +204,7 @@ public enum RegistryProblem implements ProblemCode {
             "it lacks the access filters with which that route was served for {holder}.",
             "Give it a password or an allow list. If the protected definition is gone, you can open the route"
                     + " with 'scrimp remove {url}'.")),
+    ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     HOST_PASSED_THROUGH(lostClaim(
             "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),

@@ -65,8 +65,10 @@ final class RouteAssignment {
             List<Route> won = new ArrayList<>();
             Map<Obstacle, List<Route>> lost = new LinkedHashMap<>();
             for (Route route : first.routes()) {
-                Optional<Obstacle> obstacle =
-                        reservation(route).or(() -> rival(route)).or(() -> guard(first, route));
+                Optional<Obstacle> obstacle = reservation(route)
+                        .or(() -> rival(route))
+                        .or(() -> login(application, route))
+                        .or(() -> guard(first, route));
                 if (obstacle.isPresent()) {
                     lost.computeIfAbsent(obstacle.get(), key -> new ArrayList<>())
                             .add(route);
@@ -157,6 +159,17 @@ final class RouteAssignment {
     private String holder(Route route) {
         MergedApplication application = served.get(route);
         return application != null ? application.name() : Objects.requireNonNull(closed.get(route));
+    }
+
+    /** Keeps a limited credential from the paths below a login service's route, such as {@code /oauth2/callback}. */
+    private Optional<Obstacle> login(MergedApplication application, Route route) {
+        if (!application.isLimited()) {
+            return Optional.empty();
+        }
+        return fallback(route)
+                .map(MergedApplication::name)
+                .filter(name -> policy.forwarding().logins().stream().anyMatch(login -> login.isServedBy(name)))
+                .map(RegistryProblem.ROUTE_OF_LOGIN::obstacle);
     }
 
     private Optional<Obstacle> guard(Candidate candidate, Route route) {
