@@ -225,10 +225,6 @@ public final class AnnouncementExchange {
         }
     }
 
-    private boolean isBackend(String id) {
-        return view.member(id).filter(member -> member.role() == Role.BACKEND).isPresent();
-    }
-
     /** Sends all scheduled messages that are due at {@code now}. */
     public void runDue(long now) {
         condition.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));

@@ -27,7 +27,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -266,23 +265,7 @@ public final class FilterChain {
     /**
      * Estimates the heap in bytes that a chain needs for the rewritten forms of its protected paths. Unlike the rest of a
      * chain, this is not proportional to the size of the specs.
-     *
-     * @param content what an endpoint has announced, which includes the rewrites of a child load balancer
      */
-    public static long rewrittenPathBytes(List<FilterSpec> specs, Optional<LocalContent> content) {
-        if (content.isEmpty() || content.get().rewrites().isEmpty()) {
-            return rewrittenPathBytes(specs, List.of());
-        }
-        List<FilterSpec> bound = specs.stream()
-                .map(spec -> spec.map(
-                        filter -> filter instanceof RewriteSpec rewrite ? rewrite.orWith(List.of("/")) : filter))
-                .toList();
-        return rewrittenPathBytes(
-                specs,
-                ChildRewrites.withCombinations(bound, content.get().rewrites().get())
-                        .replacements());
-    }
-
     private static long rewrittenPathBytes(List<FilterSpec> specs, List<LocalContent.Replacement> ofChildren) {
         int rewrites = ofChildren.size();
         long targetChars = 0;

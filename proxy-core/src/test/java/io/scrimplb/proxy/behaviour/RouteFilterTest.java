@@ -40,9 +40,7 @@ class RouteFilterTest {
     private final HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
         seen = exchange.head();
         exchange.send(
-                200,
-                exchange.head().all("X-Tenant") + " " + exchange.body().readAllBytes().length,
-                "Server: secret/1.0");
+                200, exchange.head().all("X-Team") + " " + exchange.body().readAllBytes().length, "Server: secret/1.0");
     }));
 
     private void start(FilterSpec... filters) {
@@ -202,10 +200,10 @@ class RouteFilterTest {
     @Test
     void headersAreChangedAsTheSpecSays() throws Exception {
         start(new HeadersSpec(
-                new HeaderEditSpec(Map.of("X-Tenant", "a"), Map.of(), List.of()),
+                new HeaderEditSpec(Map.of("X-Team", "a"), Map.of(), List.of()),
                 new HeaderEditSpec(Map.of(), Map.of("X-Frame-Options", "DENY"), List.of("Server"))));
 
-        RawResponse response = proxy.client().get("a.test", "/", "X-Tenant: forged", "x-tenant: twice");
+        RawResponse response = proxy.client().get("a.test", "/", "X-Team: forged", "x-team: twice");
 
         assertThat(response.text()).isEqualTo("[a] 0");
         assertThat(response.head().all("Server")).isEmpty();

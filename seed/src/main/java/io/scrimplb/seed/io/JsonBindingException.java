@@ -12,67 +12,25 @@ import org.jspecify.annotations.Nullable;
 public final class JsonBindingException extends IllegalArgumentException {
     private static final long serialVersionUID = 1;
 
-    /** The ways in which a value can be wrong. */
-    public enum Kind {
-        /** A required field is absent or null. */
-        MISSING,
-        /** The value has the wrong JSON type, or is a number that is out of range. */
-        WRONG_TYPE,
-        /** The value was refused for another reason, for example by a record's constructor. */
-        INVALID
-    }
-
     private final String field;
-    private final Kind kind;
     private final String detail;
 
-    private JsonBindingException(String field, Kind kind, String detail, @Nullable Throwable cause) {
-        super((field.isEmpty() ? "" : field + ": ") + describe(kind, detail), cause);
+    private JsonBindingException(String field, String detail, @Nullable Throwable cause) {
+        super((field.isEmpty() ? "" : field + ": ") + detail, cause);
         this.field = field;
-        this.kind = kind;
         this.detail = detail;
     }
 
     static JsonBindingException missing() {
-        return new JsonBindingException("", Kind.MISSING, "", null);
+        return new JsonBindingException("", "is missing", null);
     }
 
     static JsonBindingException wrongType(String expected) {
-        return new JsonBindingException("", Kind.WRONG_TYPE, expected, null);
+        return new JsonBindingException("", "must be " + expected, null);
     }
 
     static JsonBindingException invalid(String reason, @Nullable Throwable cause) {
-        return new JsonBindingException("", Kind.INVALID, reason, cause);
-    }
-
-    private static String describe(Kind kind, String detail) {
-        return switch (kind) {
-            case MISSING -> "is missing";
-            case WRONG_TYPE -> "must be " + detail;
-            case INVALID -> detail;
-        };
-    }
-
-    /** Returns the path of the field, such as {@code entries[2].name}. It is empty if the whole document is wrong. */
-    public String field() {
-        return field;
-    }
-
-    public Kind kind() {
-        return kind;
-    }
-
-    /**
-     * Returns details that depend on the kind of error.
-     *
-     * <ul>
-     * <li>{@link Kind#WRONG_TYPE}: the expected type, such as "a string".
-     * <li>{@link Kind#INVALID}: the reason, such as "is not a known value".
-     * <li>{@link Kind#MISSING}: an empty string.
-     * </ul>
-     */
-    public String detail() {
-        return detail;
+        return new JsonBindingException("", reason, cause);
     }
 
     /**
@@ -81,7 +39,7 @@ public final class JsonBindingException extends IllegalArgumentException {
      */
     JsonBindingException withParent(String parent) {
         String separator = field.isEmpty() || field.startsWith("[") ? "" : ".";
-        return new JsonBindingException(parent + separator + field, kind, detail, getCause());
+        return new JsonBindingException(parent + separator + field, detail, getCause());
     }
 
     /**

@@ -106,10 +106,6 @@ final class ConditionSchema {
                 .protective();
     }
 
-    static boolean isCondition(String key) {
-        return WHEN.matches(key) || UNLESS.matches(key);
-    }
-
     /**
      * Rejects a condition that is empty or has an empty part. Such a condition would match everything or nothing, and
      * may be left over from a template.

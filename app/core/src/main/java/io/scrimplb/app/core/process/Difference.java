@@ -2,11 +2,9 @@ package io.scrimplb.app.core.process;
 
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -58,20 +56,6 @@ public record Difference<T>(List<T> removed, List<T> added) {
     public static <T, K extends Comparable<K>> Difference<T> by(
             Function<T, K> key, Iterable<T> before, Iterable<T> after) {
         return between(before, after, Comparator.comparing(key));
-    }
-
-    /** Returns the keys that were added, removed or mapped to a different value. */
-    public static <K> Set<K> keys(Map<K, ?> before, Map<K, ?> after) {
-        Set<K> keys = new HashSet<>();
-        if (before != after) {
-            before.forEach((key, value) -> {
-                if (!value.equals(after.get(key))) {
-                    keys.add(key);
-                }
-            });
-            after.keySet().stream().filter(key -> !before.containsKey(key)).forEach(keys::add);
-        }
-        return keys;
     }
 
     /** Returns the keys of all removed and added elements. */

@@ -77,7 +77,7 @@ final class LocalApplicationsTest {
     void aBuildWithoutThisModuleSaysWhyItServesNoDirectory() throws IOException {
         var reduced = new LocalApplications(Optional.empty(), Optional.empty(), state -> DirectoryServers.NONE);
         try {
-            reduced.serve(Map.of("site", files("site")));
+            TestSite.serve(reduced, Map.of("site", files("site")));
 
             await().untilAsserted(() -> assertThat(reduced.problems())
                     .extracting(Problem::message)
@@ -100,10 +100,11 @@ final class LocalApplicationsTest {
 
     @Test
     void aPortStaysWithItsTargetAndTheOldOneServesForAWhile() throws IOException {
-        int first = local.serve(Map.of("a", files("one"))).get("a");
-        assertThat(local.serve(Map.of("a", files("one"), "b", files("other")))).containsEntry("a", first);
+        int first = TestSite.serve(local, Map.of("a", files("one"))).get("a");
+        assertThat(TestSite.serve(local, Map.of("a", files("one"), "b", files("other"))))
+                .containsEntry("a", first);
 
-        int second = local.serve(Map.of("a", files("two"))).get("a");
+        int second = TestSite.serve(local, Map.of("a", files("two"))).get("a");
 
         assertThat(ask(second, "GET /").body()).isEqualTo("two");
         assertThat(second).isNotEqualTo(first);
@@ -124,7 +125,7 @@ final class LocalApplicationsTest {
                 : socket();
         try (CapturedLog log = new CapturedLog()) {
             local.hold(Set.of("held"));
-            int port = local.serve(Map.of("held", target)).get("held");
+            int port = TestSite.serve(local, Map.of("held", target)).get("held");
             if (php) {
                 assertThat(ask(port, "GET /").status()).isEqualTo(502);
                 assertThat(local.failing()).isEmpty();
@@ -144,7 +145,7 @@ final class LocalApplicationsTest {
 
     @Test
     void aConnectionIsServedOnlyOnceItIsAdmitted() throws IOException {
-        int port = local.serve(Map.of("a", files("one"))).get("a");
+        int port = TestSite.serve(local, Map.of("a", files("one"))).get("a");
         AtomicInteger questions = new AtomicInteger();
         admission = (from, to) -> questions.incrementAndGet() > 3;
         assertThat(ask(port, "GET /").body()).isEqualTo("one");
@@ -160,7 +161,8 @@ final class LocalApplicationsTest {
         new Random(1).nextBytes(data);
         try (ServerSocketChannel application = listen();
                 Socket client = new Socket(
-                        "127.0.0.1", local.serve(Map.of("a", socket())).get("a"));
+                        "127.0.0.1",
+                        TestSite.serve(local, Map.of("a", socket())).get("a"));
                 SocketChannel accepted = application.accept()) {
             CompletableFuture<?> echo = Worker.callOnce("echo", () -> {
                 Channels.newOutputStream(accepted)
@@ -178,7 +180,7 @@ final class LocalApplicationsTest {
 
     @Test
     void thePortOfASocketRefusesConnectionsWhileNothingListensThere() throws IOException {
-        int port = local.serve(Map.of("a", socket())).get("a");
+        int port = TestSite.serve(local, Map.of("a", socket())).get("a");
 
         await().until(() -> refuses(port));
         assertThat(local.problems())
@@ -196,7 +198,7 @@ final class LocalApplicationsTest {
 
     @Test
     void nobodyCanTakeThePortWhileItsApplicationHasStopped() throws IOException {
-        int port = local.serve(Map.of("a", socket())).get("a");
+        int port = TestSite.serve(local, Map.of("a", socket())).get("a");
         await().until(() -> refuses(port));
 
         try (ServerSocket thief = new ServerSocket()) {
@@ -210,7 +212,7 @@ final class LocalApplicationsTest {
     void anApplicationFailsWhileItsDirectoryOrSocketIsMissing() throws IOException {
         LocalTarget site = files("site");
         Path moved = Files.move(directory.resolve("site"), directory.resolve("moved"));
-        local.serve(Map.of("site", site, "api", socket(), "fine", files("fine")));
+        TestSite.serve(local, Map.of("site", site, "api", socket(), "fine", files("fine")));
 
         await().until(() -> local.failing().stream()
                 .map(Application::nameIn)
@@ -250,7 +252,8 @@ final class LocalApplicationsTest {
         Path allowed = Files.createDirectory(directory.resolve("allowed"));
         Path link = Files.createSymbolicLink(allowed.resolve("s"), directory.resolve("s"));
         try (ServerSocketChannel foreign = listen()) {
-            int port = local.serve(Map.of("a", new LocalTarget.UnixSocket(link, AllowedDirs.of(List.of(allowed)))))
+            int port = TestSite.serve(
+                            local, Map.of("a", new LocalTarget.UnixSocket(link, AllowedDirs.of(List.of(allowed)))))
                     .get("a");
 
             await().until(() -> refuses(port));
@@ -265,8 +268,11 @@ final class LocalApplicationsTest {
         try (ServerSocketChannel application = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             application.bind(UnixDomainSocketAddress.of(run.resolve("s")), 1_000);
             var unused = Worker.callOnce("application", () -> greet(application));
-            int port = local.serve(Map.of(
-                            "a", new LocalTarget.UnixSocket(run.resolve("s"), AllowedDirs.of(List.of(directory)))))
+            int port = TestSite.serve(
+                            local,
+                            Map.of(
+                                    "a",
+                                    new LocalTarget.UnixSocket(run.resolve("s"), AllowedDirs.of(List.of(directory)))))
                     .get("a");
 
             for (int i = 0; i < 3; i++) {

@@ -10,9 +10,12 @@ import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** A directory {@code site} to serve, and files beside it and in it that no client may see. */
 public final class TestSite implements AutoCloseable {
@@ -86,7 +89,16 @@ public final class TestSite implements AutoCloseable {
     }
 
     public int serve(LocalTarget target) {
-        return local.serve(Map.of("site", target)).get("site");
+        return serve(local, Map.of("site", target)).get("site");
+    }
+
+    /** Serves one target for each application name, and returns the ports by name. */
+    static Map<String, Integer> serve(LocalApplications local, Map<String, LocalTarget> targets) {
+        Set<LocalApplications.Served> all = new HashSet<>();
+        targets.forEach((name, target) -> all.add(new LocalApplications.Served(name, target)));
+        Map<String, Integer> ports = new HashMap<>();
+        local.serve(all).forEach((served, port) -> ports.put(served.name(), port));
+        return ports;
     }
 
     public boolean isFailing() {

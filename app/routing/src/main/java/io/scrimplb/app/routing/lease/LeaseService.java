@@ -257,7 +257,7 @@ public final class LeaseService implements Feature {
         }
 
         @Override
-        public void ended(String id, boolean deleted) {
+        public void ended(String id) {
             apply(id, registry -> registry.leaseEnded(id));
         }
 

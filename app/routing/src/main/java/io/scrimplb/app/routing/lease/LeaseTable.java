@@ -53,8 +53,7 @@ public final class LeaseTable {
     interface Changes {
         void leased(Lease lease);
 
-        /** @param deleted true if the lease was ended explicitly, false if it expired */
-        void ended(String id, boolean deleted);
+        void ended(String id);
     }
 
     private record Active(Lease lease, int chars) {}
@@ -166,7 +165,7 @@ public final class LeaseTable {
             LeaseEntry stored = storage.get(lease.id()).orElse(null);
             if (!(stored instanceof Lease)) {
                 active.remove(lease.id());
-                changes.ended(lease.id(), stored != null && stored.stampMillis() > lease.stampMillis());
+                changes.ended(lease.id());
             }
         }
         planExpiry();

@@ -7,8 +7,6 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,23 +69,10 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     }
 
     /**
-     * Sets the directories and sockets to serve. An application keeps its port as long as its target is unchanged. Does
-     * not access the disk.
+     * Sets the directories and sockets to serve. A target keeps its port as long as it is served under the same name.
+     * Does not access the disk.
      *
-     * @param targets the targets by application name
-     * @return the ports by application name; empty after {@link #close}
-     */
-    public Map<String, Integer> serve(Map<String, LocalTarget> targets) {
-        Set<Served> all = new HashSet<>();
-        targets.forEach((name, target) -> all.add(new Served(name, target)));
-        Map<String, Integer> numbers = new HashMap<>();
-        serve(all).forEach((target, port) -> numbers.put(target.name(), port));
-        return numbers;
-    }
-
-    /**
-     * Sets the directories and sockets to serve, allowing several targets per application. Returns the port of each
-     * target.
+     * @return the port of each target; empty after {@link #close}
      */
     public synchronized Map<Served, Integer> serve(Set<Served> targets) {
         ServedTargets running = served;

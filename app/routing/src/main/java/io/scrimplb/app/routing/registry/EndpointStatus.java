@@ -41,10 +41,6 @@ public record EndpointStatus(
      */
     public record Origin(String machine, String target, String definedIn) {
         public static final Origin NONE = new Origin("", "", "");
-
-        Origin withDefinedIn(String place) {
-            return place.equals(definedIn) ? this : new Origin(machine, target, place);
-        }
     }
 
     public EndpointStatus(

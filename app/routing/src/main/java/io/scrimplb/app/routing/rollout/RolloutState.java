@@ -156,20 +156,6 @@ public record RolloutState(
         return mark(version).filter(mark -> mark.kind() == kind).isPresent();
     }
 
-    /**
-     * Returns whether an operator has approved the version since the given timestamp. A promotion, a resumed rollout
-     * and a rollback to this version all count as approval.
-     */
-    public boolean isAskedFor(ApplicationVersion version, long after) {
-        Mark mark = marks.get(version);
-        return mark != null && mark.kind() == Mark.Kind.LIFTED && mark.at() > after;
-    }
-
-    /** Returns whether another version was promoted in place of the given version. */
-    public boolean isReplaced(ApplicationVersion version) {
-        return isMarked(version, Mark.Kind.REPLACED);
-    }
-
     /** Returns the number of canary steps that a version has passed. */
     int stepOf(ApplicationVersion version) {
         return step.canary().equals(version) ? step.passed() : 0;

@@ -124,7 +124,7 @@ class LeaseHistoryTest {
         }
 
         @Override
-        public void ended(String id, boolean deleted) {
+        public void ended(String id) {
             served.remove(id);
             ends++;
         }

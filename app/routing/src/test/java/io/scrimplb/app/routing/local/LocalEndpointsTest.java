@@ -46,9 +46,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -111,10 +111,7 @@ final class LocalEndpointsTest {
     }
 
     private EndpointSpec serve(LocalTarget target) {
-        return new EndpointSpec(
-                new InetSocketAddress(
-                        "127.0.0.1", local.serve(Map.of("a", target)).get("a")),
-                CONTENT);
+        return new EndpointSpec(new InetSocketAddress("127.0.0.1", serve(local, target)), CONTENT);
     }
 
     private int proxyTo(EndpointSpec... endpoints) {
@@ -151,6 +148,11 @@ final class LocalEndpointsTest {
 
     private static String read(SocketChannel connection, int bytes) throws IOException {
         return new String(Channels.newInputStream(connection).readNBytes(bytes), ISO_8859_1);
+    }
+
+    private static int serve(LocalApplications local, LocalTarget target) {
+        var served = new LocalApplications.Served("a", target);
+        return local.serve(Set.of(served)).get(served);
     }
 
     @Test
@@ -214,9 +216,7 @@ final class LocalEndpointsTest {
 
     @Test
     void aBackendBelievesItsLoadBalancerAndLeavesTheRequestUnchanged() throws IOException {
-        int port = applications(Optional.of((from, to) -> true))
-                .serve(Map.of("a", files("/one")))
-                .get("a");
+        int port = serve(applications(Optional.of((from, to) -> true)), files("/one"));
         String chain = "X-Forwarded-For: 192.0.2.1, 192.0.2.2, 192.0.2.3";
 
         ask(port, "GET //a/../b", chain, "X-Real-IP: 192.0.2.2", "X-Forwarded-Proto: https", "Remote-User: anna");

@@ -26,7 +26,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What {@code plain-http}, {@code timeouts}, {@code error-pages} and {@code compress} do to the spec, and what a tenant cannot do with them. */
+/** What {@code plain-http}, {@code timeouts}, {@code error-pages} and {@code compress} do to the spec. */
 final class RegistryApplicationSettingsTest {
 
     private static final String PLAIN = "{'plain-http':true}";

@@ -130,7 +130,7 @@ class RegistryRulesTest {
 
     @ParameterizedTest
     @CsvSource({"blog.test:8080, 1", "neighbour.test, 0", "localhost, 0"})
-    void aTenantRewritesTheHostOnlyToItsOwnDomains(String host, int endpoints) {
+    void aLimitedBackendRewritesTheHostOnlyToItsOwnDomains(String host, int endpoints) {
         cluster.limited(
                 "guest", TOKEN, blog(3000, "{'unless': [{'methods': 'PUT'}], 'rewrite': {'host': '" + host + "'}}"));
 
@@ -156,7 +156,7 @@ class RegistryRulesTest {
     }
 
     @Test
-    void aTenantCannotNameAListFileButTheOperatorsBackendCan() {
+    void aLimitedBackendCannotNameAListFileButAnUnlimitedOneCan() {
         Application blog = blog(3000, "{'when': {'paths': '/a'}, 'deny': 'file:/srv/list'}");
         cluster.limited("guest", TOKEN, blog);
 
@@ -169,7 +169,7 @@ class RegistryRulesTest {
     }
 
     @Test
-    void aTenantIsChargedOnlyForItsOwnHostNames() {
+    void aLimitedBackendMayUseHostNamesBesideThoseOfTheDefaults() {
         cluster.decide("defaults", "applications", filters("{'deny': 'bad.example.com'}"));
         cluster.limited("guest", TOKEN, blog(3000, "{'allow': 'home.example.com'}"));
 

@@ -107,11 +107,6 @@ final class RegistryUdpTest {
     }
 
     @Test
-    void aPreviewNamesTheUdpPortThatATenantWouldLose() {
-        cluster.limited("b", naming(8500, "*"), udp("game", 8500)).backend("a");
-    }
-
-    @Test
     void http3KeepsTheUdpPortsOfHttpsListeners() {
         configure(true, Optional.empty());
         cluster.backend(
