@@ -55,10 +55,10 @@ public interface RequestFilter extends FilterSpec {
     /**
      * Returns whether the proxy must {@linkplain RequestPath#normalised normalise} a path before the filters run, so
      * that this filter and the application agree on its meaning. By default, a filter that {@linkplain #readsPath reads
-     * the path} accepts only one irregularity: the two slashes of an embedded URL.
+     * the path} always needs that.
      */
     default boolean needsNormalPath(RequestPath path) {
-        return readsPath() && !path.normalised().text().equals(path.text().replace("://", ":/"));
+        return readsPath();
     }
 
     /**

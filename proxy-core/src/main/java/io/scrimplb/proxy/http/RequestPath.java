@@ -267,12 +267,14 @@ public final class RequestPath {
 
     /**
      * The path with unreserved characters decoded, repeated slashes merged and dot segments removed (RFC 3986, 6.2.2). Everything else
-     * stays as it is, including {@code %2F} and {@code %25}. The result is never longer than this path.
+     * stays as it is, including {@code %2F}, {@code %25} and the {@code ://} of an embedded URL. The result is never longer than this path.
      */
     public RequestPath normalised() {
         RequestPath known = normalised;
         if (known == null) {
-            String normal = resolve(decode(text, RequestPath::isUnreserved));
+            // A path contains no NUL, so one can stand in for the slash that must not be merged.
+            String masked = decode(text, RequestPath::isUnreserved).replace("://", ":\0/");
+            String normal = resolve(masked).replace(":\0/", "://");
             known = normal.equals(text) ? this : new RequestPath(normal);
             normalised = known;
         }

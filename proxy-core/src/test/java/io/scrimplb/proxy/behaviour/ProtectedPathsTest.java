@@ -121,6 +121,8 @@ class ProtectedPathsTest {
         unless paths=/api | /api/x/..                | /api/x/..
         when paths=/admin | /img/https://a.test/%7Ea | /img/https://a.test/%7Ea
         when paths=/admin | //x/admin                | /x/admin
+        unless paths=/api | /%61pi/https://e//a%2Db  | /api/https://e/a-b
+        unless paths=/api | /a://../api/b://c/../d   | /api/b://d
         when paths=/admin | /admin/%2E%2e/x          | /x
         when suffixes=.db | //x//a                   | //x//a
         when methods=PUT  | //x/../%61               | //x/../%61
