@@ -81,7 +81,7 @@ public final class ApplicationFile {
 
     /**
      * Returns the entries that {@code allowed-dirs} lacks for the directories, sockets and list files in this file. A
-     * link that leads out of an allowed directory gets no entry, because another user may have planted it.
+     * link that leads out of an allowed directory or its own gets no entry, because another user may have planted it.
      */
     public List<Path> missingAllowedDirs() {
         AllowedDirs allowed = directory.allowedDirs();
@@ -91,7 +91,7 @@ public final class ApplicationFile {
                         definition.local().stream().flatMap(target -> target.paths().stream()),
                         definition.listFiles().stream().map(PathText::parse)))
                 .filter(named -> !allowed.containsAsWritten(named) && !allowed.contains(named))
-                .map(AllowedDirs::entryFor)
+                .flatMap(named -> AllowedDirs.entryFor(named).stream())
                 .distinct()
                 .toList();
     }

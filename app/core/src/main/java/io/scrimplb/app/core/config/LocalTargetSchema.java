@@ -305,7 +305,8 @@ final class LocalTargetSchema {
                     key,
                     QuotedText.quote(PathText.of(path))
                             + " is not within backend-config.allowed-dirs; add its directory to that list and"
-                            + " restart Scrimp LB");
+                            + " restart Scrimp LB"
+ + (AllowedDirs.entryFor(path).isEmpty() ? ". It leads through a symbolic link that another user could have made, so check the target and name the real path" : ""));
         }
     }
 

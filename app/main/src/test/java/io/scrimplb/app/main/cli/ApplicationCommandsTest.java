@@ -38,6 +38,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -413,6 +414,25 @@ class ApplicationCommandsTest {
         Files.createSymbolicLink(current, siteWithPage("shop/releases/2", "two"));
 
         await().until(() -> get("/pages/").equals("two"));
+    }
+
+    @Test
+    void neitherAnUpgradeNorAddAllowsTheTargetOfALinkThatLeavesItsDirectory() throws Exception {
+        assumeModules(FILES);
+        balancer.close();
+        Path home = Files.createDirectory(directory.resolve("home"));
+        Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
+        Path link = Files.createSymbolicLink(home.resolve("public"), siteWithPage("secret", "token"));
+        Path indirect = Files.createSymbolicLink(home.resolve("current"), Path.of("public"));
+        Path former = Files.createDirectory(directory.resolve("state/cluster/apps.d"));
+        Files.writeString(former.resolve("pages.yaml"), "{domains: a.test, paths: /pages, files: " + link + "}");
+        Files.writeString(former.resolveSibling("added-files.json"), "{}");
+        startBalancer();
+
+        assertThat(get("/pages/")).doesNotContain("token");
+        for (Path named : List.of(link, link.resolve("pages"), indirect)) {
+            assertThat(scrimp("add", "other=" + named + ",b.test")).startsWith("1 ").contains("name the real path");
+        }
     }
 
     @Test

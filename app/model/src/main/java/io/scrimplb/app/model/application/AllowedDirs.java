@@ -3,7 +3,12 @@ package io.scrimplb.app.model.application;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -47,16 +52,51 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured, List
      * Returns the path to add so that {@code named} is allowed, which is normally its real path. If {@code named} leads
      * through a link such as {@code /opt/shop/current} to {@code /opt/shop/releases/1}, the result is the directory of
      * that link, so that the next release is allowed too. A top-level directory is never chosen for that reason.
+     *
+     * @param named an absolute path
+     * @return empty if a link on the way leaves its own directory, unless only root could have made that link
      */
-    public static Path entryFor(Path named) {
-        Path real = resolved(named);
-        for (Path link = named; link.getNameCount() > 2; link = link.resolveSibling("")) {
-            Path parent = resolved(link.resolveSibling(""));
-            if (Files.isSymbolicLink(link) && real.startsWith(parent) && parent.getNameCount() > 1) {
-                return parent;
+    public static Optional<Path> entryFor(Path named) {
+        Deque<Path> linkDirectories = new ArrayDeque<>();
+        return followSafeLinks(named, linkDirectories).map(real -> linkDirectories.stream()
+                .filter(directory -> real.startsWith(directory) && directory.getNameCount() > 1)
+                .findFirst()
+                .orElse(real));
+    }
+
+    /** Returns the real path, or empty at an unsafe link. Pushes the directory of each link onto the given stack. */
+    private static Optional<Path> followSafeLinks(Path path, Deque<Path> linkDirectories) {
+        Path parent = path.getParent();
+        if (parent == null) {
+            return Optional.of(path);
+        }
+        return followSafeLinks(parent, linkDirectories).flatMap(directory -> {
+            Path file = directory.resolve(path.getFileName()).normalize();
+            if (!Files.isSymbolicLink(file)) {
+                return Optional.of(file);
+            }
+            linkDirectories.push(directory);
+            try {
+                if (Files.exists(file) && onlyRootCanChange(file)) {
+                    return followSafeLinks(directory.resolve(Files.readSymbolicLink(file)), new ArrayDeque<>());
+                }
+                return Optional.of(resolved(file)).filter(target -> target.startsWith(directory));
+            } catch (IOException | UnsupportedOperationException unknownOwner) {
+                return Optional.empty();
+            }
+        });
+    }
+
+    private static boolean onlyRootCanChange(Path link) throws IOException {
+        for (Path path = link; path != null; path = path.getParent()) {
+            var attributes = Files.readAttributes(path, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+            boolean shared = attributes.permissions().contains(PosixFilePermission.GROUP_WRITE)
+                    || attributes.permissions().contains(PosixFilePermission.OTHERS_WRITE);
+            if (!attributes.owner().getName().equals("root") || (shared && attributes.isDirectory())) {
+                return false;
             }
         }
-        return real;
+        return true;
     }
 
     /**
