@@ -306,7 +306,9 @@ final class LocalTargetSchema {
                     QuotedText.quote(PathText.of(path))
                             + " is not within backend-config.allowed-dirs; add its directory to that list and"
                             + " restart Scrimp LB"
- + (AllowedDirs.entryFor(path).isEmpty() ? ". It leads through a symbolic link that another user could have made, so check the target and name the real path" : ""));
+                            + (AllowedDirs.entryFor(path).isEmpty()
+                                    ? ". It leads through a symbolic link that another user could have made, so check the target and name the real path"
+                                    : ""));
         }
     }
 

@@ -39,9 +39,10 @@ public enum FilesProblem implements ProblemCode {
             "If the directory is meant to be public, make the file readable or remove it.")),
     HTACCESS_RULES_UNSUPPORTED(warning(
             Subject.APPLICATION,
-            "An .htaccess file closes a part of {name}",
+            "An .htaccess file of {name} has unsupported rules",
             "{directory}/.htaccess has access rules that Scrimp cannot evaluate ({lines}), so everything"
-                    + " that they cover gets 403.",
+                    + " that they cover gets 403."
+                    + " Rules that only test the query string or look for attack patterns are ignored instead.",
             "Replace these rules with filters such as 'auth', 'allow' and 'deny', and remove them from"
                     + " the file.")),
     HTACCESS_SEARCH_INCOMPLETE(unknown(

@@ -28,7 +28,7 @@ record Htaccess(List<Rule> rules, boolean broken) {
     enum Check {
         REQUIRE,
         ALLOW_DENY,
-        /** A refusal by a directive such as {@code RewriteRule}, which no later rule lifts. */
+        /** A refusal by a directive such as {@code RewriteRule} or inside {@code <If>}, which no later rule lifts. */
         PATH
     }
 

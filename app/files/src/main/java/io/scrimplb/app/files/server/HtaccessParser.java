@@ -4,6 +4,7 @@ import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.Htaccess.Check;
 import io.scrimplb.app.files.server.Htaccess.Paths;
 import io.scrimplb.app.files.server.Htaccess.Rule;
+import io.scrimplb.app.files.server.HtaccessConditions.Applies;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.http.RequestPath;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the access rules in an {@code .htaccess} file. A rule that cannot be evaluated, such as a password or a list
- * of addresses, grants nothing and closes everything that it covers.
+ * of addresses, grants nothing and closes everything that it covers. A filter for attack patterns is only reported.
  */
 final class HtaccessParser {
 
@@ -92,7 +93,13 @@ final class HtaccessParser {
         boolean deniesByDefault;
         boolean satisfyAny;
 
-        /** Whether there is a denial with an unknown condition, which overrides the other directives. */
+        /** Whether {@code AuthMerging And} keeps an inherited denial in force. */
+        boolean keepsDenial;
+
+        /** Whether a {@code <Limit>} section for other methods restricts GET. */
+        boolean restrictsReading;
+
+        /** Whether there is a denial with an unknown condition, which no other rule lifts. */
         boolean closed;
 
         Section(@Nullable NamePattern names) {
@@ -119,6 +126,9 @@ final class HtaccessParser {
 
     /** Whether a {@code RewriteCond} is waiting for its rule. */
     private boolean hasRewriteCondition;
+
+    /** Whether any of the waiting conditions does more than look for an attack pattern. */
+    private boolean hasAccessCondition;
 
     /** Whether an earlier {@code RewriteRule} may exempt requests from later ones. */
     private boolean hasRewriteException;
@@ -181,8 +191,12 @@ final class HtaccessParser {
             required = Optional.of(true);
             admitted = required;
         }
-        if (required.isPresent() || section.closed) {
-            addRule(new Rule(names, null, Check.REQUIRE, section.closed || !required.orElseThrow()));
+        if (section.closed) {
+            addRule(new Rule(names, null, Check.PATH, true));
+        }
+        boolean denied = section.restrictsReading || !required.orElse(true);
+        if (denied || (required.isPresent() && !section.keepsDenial)) {
+            addRule(new Rule(names, null, Check.REQUIRE, denied));
         }
         if (admitted.isPresent()) {
             addRule(new Rule(names, null, Check.ALLOW_DENY, !admitted.get()));
@@ -229,10 +243,12 @@ final class HtaccessParser {
         String argument = String.join("", words.subList(1, words.size()));
         switch (tag) {
             case "<ifmodule", "<ifversion" -> {
-                // Evaluate the condition as Apache 2.4 would with all modules loaded.
-                boolean legacy = argument.matches("!(mod_)?(authz_|access|version).*|(<|!>).*|=*2\\.[0-2].*");
-                if (legacy ? includeLegacy : !argument.startsWith("!")) {
-                    return readBlock(section, conditional);
+                Applies applies = tag.equals("<ifmodule")
+                        ? HtaccessConditions.ifModule(argument)
+                        : HtaccessConditions.ifVersion(argument);
+                boolean legacy = applies == Applies.IN_OLDER_APACHE;
+                if (legacy ? includeLegacy : applies != Applies.NO) {
+                    return readBlock(section, conditional || applies == Applies.UNKNOWN);
                 }
                 skippedLegacy |= legacy;
                 skipBlock();
@@ -261,9 +277,12 @@ final class HtaccessParser {
                 }
                 if (listsCovered && words.contains("GET")) {
                     // What may not be read must not be reachable with another method either.
-                    return readBlock(section, true);
+                    Section limited = new Section(section.names);
+                    readBlock(conditional ? section : limited, true);
+                    section.restrictsReading |= limited.closed;
+                } else {
+                    skipBlock();
                 }
-                skipBlock();
             }
             default -> readBlock(section, true);
         }
@@ -291,7 +310,11 @@ final class HtaccessParser {
                 }
             }
             case "sslrequire", "sslrequiressl" -> close(section);
-            case "rewritecond" -> hasRewriteCondition = true;
+            case "authmerging" -> section.keepsDenial |= arguments.equals("and");
+            case "rewritecond" -> {
+                hasRewriteCondition = true;
+                hasAccessCondition |= conditional || !HtaccessConditions.detectsAttack(words);
+            }
             case "rewriterule" -> readRewrite(words, section, conditional);
             case "redirect", "redirectmatch" -> {
                 if (arguments.matches("(4..|gone)( .*)?")) {
@@ -329,7 +352,10 @@ final class HtaccessParser {
 
     private void readRewrite(List<String> words, Section section, boolean conditional) throws IOException {
         String flags = words.size() > 3 ? words.get(3).toLowerCase(Locale.ROOT) : "";
-        if (REFUSING_FLAG.matcher(flags).find()) {
+        boolean refuses = REFUSING_FLAG.matcher(flags).find();
+        if (refuses && hasRewriteCondition && !hasAccessCondition) {
+            reportIf(true);
+        } else if (refuses) {
             boolean ignoresCase = flags.contains("nc") || flags.contains("nocase");
             String pattern = ignoresCase ? words.get(1).replaceFirst("^!?", "$0(?i)") : words.get(1);
             refuse(section, pattern, true, conditional || hasRewriteCondition || hasRewriteException);
@@ -337,6 +363,7 @@ final class HtaccessParser {
             hasRewriteException |= STOPPING_FLAG.matcher(flags).find();
         }
         hasRewriteCondition = false;
+        hasAccessCondition = false;
     }
 
     /** Closes the paths that a regular expression matches, or the whole section if the expression is not supported. */

@@ -97,6 +97,20 @@ final class ResolverTest {
             false | false | <LimitExcept GET>;Require all denied;</LimitExcept>
             true  | true  | <FilesMatch "(">;Require all denied;</FilesMatch>
             true  | true  | RewriteCond %{HTTP_REFERER} spam;RewriteRule .* - [F]
+            true  | false | <IfVersion < 2.5>;Require all denied;</IfVersion>;Allow from all
+            true  | false | <IfVersion !< 2.4>;Require all denied;</IfVersion>;Allow from all
+            true  | false | Require all denied;<IfVersion >= 3>;Require all granted;</IfVersion>
+            true  | true  | <IfVersion !~ ^1>;Require all denied;</IfVersion>;Allow from all
+            false | false | <IfVersion < 2.4>;Deny from all;</IfVersion>;Require all granted
+            true  | true  | <If "true">;Require all denied;</If>;<Files *>;Require all granted;</Files>
+            false | true  | RewriteCond %{QUERY_STRING} base64_encode [OR];RewriteCond %{QUERY_STRING} GLOBALS;RewriteRule .* index.php [F]
+            false | true  | 'RewriteCond %{REQUEST_URI} ({{|}}|{%|%}) [OR];RewriteCond %{QUERY_STRING} (<|%3C);RewriteRule .* - [F]'
+            false | true  | RewriteCond %{REQUEST_METHOD} ^TRACE;RewriteRule .* - [F]
+            true  | true  | 'RewriteCond %{REQUEST_METHOD} ^(TRACE|GET);RewriteRule .* - [F]'
+            true  | true  | RewriteCond %{QUERY_STRING} !key=1;RewriteRule .* - [F]
+            true  | true  | RewriteCond %{QUERY_STRING} ^$;RewriteRule .* - [F]
+            true  | true  | RewriteCond %{REQUEST_URI} ^/d [OR];RewriteCond %{QUERY_STRING} a;RewriteRule .* - [F]
+            true  | true  | RewriteCond %{QUERY_STRING} a;RewriteRule .* - [F];RewriteRule .* - [F]
             false | false | RewriteRule ^config - [R=404,L]
             """)
     void obeysUnconditionalRulesAndClosesWhatTheOthersCover(boolean closed, boolean reported, String text)
@@ -152,6 +166,20 @@ final class ResolverTest {
         write("d/sub/.htaccess", DENY);
         touch("d/sub/a.css");
         expect("/d/sub/a.css 403");
+    }
+
+    @Test
+    void aSubdirectoryLiftsNeitherAConditionalDenialNorOneThatItMergesWith() throws IOException {
+        write("d/.htaccess", "<If true>\n" + DENY + "\n</If>");
+        write("d/sub/.htaccess", "Require all granted");
+        expect("/d/sub/b.txt 403");
+
+        write("d/.htaccess", "Require ip 10.0.0.1");
+        write("d/sub/.htaccess", "AuthMerging And\nRequire all granted");
+        expect("/d/sub/b.txt 403");
+
+        write("d/.htaccess", "");
+        expect("/d/sub/b.txt file /d/sub/b.txt");
     }
 
     @Test

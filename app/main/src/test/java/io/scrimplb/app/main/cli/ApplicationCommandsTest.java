@@ -431,7 +431,9 @@ class ApplicationCommandsTest {
 
         assertThat(get("/pages/")).doesNotContain("token");
         for (Path named : List.of(link, link.resolve("pages"), indirect)) {
-            assertThat(scrimp("add", "other=" + named + ",b.test")).startsWith("1 ").contains("name the real path");
+            assertThat(scrimp("add", "other=" + named + ",b.test"))
+                    .startsWith("1 ")
+                    .contains("name the real path");
         }
     }
 

@@ -58,10 +58,11 @@ public record AllowedDirs(Optional<List<Path>> only, List<Path> configured, List
      */
     public static Optional<Path> entryFor(Path named) {
         Deque<Path> linkDirectories = new ArrayDeque<>();
-        return followSafeLinks(named, linkDirectories).map(real -> linkDirectories.stream()
-                .filter(directory -> real.startsWith(directory) && directory.getNameCount() > 1)
-                .findFirst()
-                .orElse(real));
+        return followSafeLinks(named, linkDirectories)
+                .map(real -> linkDirectories.stream()
+                        .filter(directory -> real.startsWith(directory) && directory.getNameCount() > 1)
+                        .findFirst()
+                        .orElse(real));
     }
 
     /** Returns the real path, or empty at an unsafe link. Pushes the directory of each link onto the given stack. */
