@@ -119,8 +119,8 @@ record ClusterStack(
                 merger,
                 failures,
                 new VERIFY_SUSPECT2().setTimeout(VERIFY_MILLIS),
-                new NAKACK2().useMcastXmit(false),
-                new UNICAST3().setConnCloseTimeout(FORGET_MILLIS),
+                new NAKACK2().useMcastXmit(false).setMaxXmitReqSize(SafeMessages.RETRANSMISSION_BATCH),
+                new UNICAST3().setConnCloseTimeout(FORGET_MILLIS).setMaxXmitReqSize(SafeMessages.RETRANSMISSION_BATCH),
                 new STABLE().setDesiredAverageGossip(STABLE_MILLIS),
                 views,
                 new FRAG2().setFragSize(FRAGMENT_BYTES));

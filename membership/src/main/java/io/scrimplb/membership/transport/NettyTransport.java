@@ -5,9 +5,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
@@ -43,7 +43,7 @@ public final class NettyTransport extends TP {
     private final MemberNetwork network;
     private final BiPredicate<RemoteMember, Message> gate;
     private final Consumer<RemoteMember> whenConnected;
-    private final Set<UUID> viewed = ConcurrentHashMap.newKeySet();
+    private final Map<UUID, InetSocketAddress> viewed = new ConcurrentHashMap<>();
     private volatile boolean started;
 
     /**
@@ -120,8 +120,10 @@ public final class NettyTransport extends TP {
     @Override
     protected void sendTo(Address to, byte[] data, int offset, int length) throws Exception {
         if (to instanceof org.jgroups.util.UUID id) {
-            InetSocketAddress dialled = MemberAddress.isLoadBalancer(to) ? networkAddress(to) : null;
-            network.send(MemberAddress.uuid(id), dialled, data, offset, length);
+            UUID member = MemberAddress.uuid(id);
+            // The view's address was authenticated, whereas JGroups may have copied this one from a message.
+            InetSocketAddress at = viewed.getOrDefault(member, networkAddress(to));
+            network.send(member, MemberAddress.isLoadBalancer(to) ? at : null, data, offset, length);
         } else if (to instanceof PhysicalAddress seed) {
             sendUnicast(seed, data, offset, length);
         }
@@ -145,18 +147,18 @@ public final class NettyTransport extends TP {
     }
 
     private void viewChanged(View view, boolean settled) {
-        Set<UUID> now = new HashSet<>();
+        Map<UUID, InetSocketAddress> now = new HashMap<>();
         for (Address member : view.getMembers()) {
             InetSocketAddress at = networkAddress(member);
             if (at != null && member instanceof org.jgroups.util.UUID id) {
                 // Add the address to JGroups' cache, where the other protocols look it up.
                 addPhysicalAddressToCache(member, new IpAddress(at));
-                now.add(MemberAddress.uuid(id));
+                now.put(MemberAddress.uuid(id), at);
             }
         }
-        viewed.addAll(now);
+        viewed.putAll(now);
         if (settled) {
-            viewed.retainAll(now);
+            viewed.keySet().retainAll(now.keySet());
         }
     }
 
@@ -201,7 +203,7 @@ public final class NettyTransport extends TP {
 
         @Override
         public boolean isViewed(RemoteMember peer) {
-            return viewed.contains(peer.id());
+            return viewed.containsKey(peer.id());
         }
     }
 }

@@ -27,6 +27,9 @@ import org.jgroups.util.SeqnoList;
  * static fields.
  */
 public final class SafeMessages extends MessageFactory {
+    /** The number of messages to which the stack must limit its own retransmission requests. */
+    public static final int RETRANSMISSION_BATCH = 1_024;
+
     private static final String FILTER_PROPERTY = "jgroups.deserialization.filter";
     private static final String NOTHING = "!*";
 
@@ -143,9 +146,9 @@ public final class SafeMessages extends MessageFactory {
         private static final short SEQNO_LIST = ClassConfigurator.getMagicNumber(SeqnoList.class);
         /**
          * Maximum number of messages that one retransmission request may ask for. This bounds the work that a malicious
-         * peer can cause. Legitimate requests stay far below the limit, since JGroups asks for at most 1,024.
+         * peer can cause. Legitimate requests stay far below the limit.
          */
-        private static final int MAX_REQUESTED = 16 * 1024;
+        private static final int MAX_REQUESTED = 16 * RETRANSMISSION_BATCH;
 
         @Override
         public void readFrom(DataInput in) throws IOException, ClassNotFoundException {

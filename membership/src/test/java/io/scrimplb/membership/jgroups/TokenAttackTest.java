@@ -1,6 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Claims;
@@ -13,6 +14,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,14 +25,22 @@ import java.util.UUID;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
+import org.jgroups.Event;
 import org.jgroups.MergeView;
 import org.jgroups.Message;
 import org.jgroups.View;
+import org.jgroups.ViewId;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.TCP;
+import org.jgroups.protocols.TpHeader;
+import org.jgroups.protocols.UNICAST3;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jgroups.protocols.pbcast.JoinRsp;
+import org.jgroups.protocols.pbcast.NAKACK2;
+import org.jgroups.protocols.pbcast.STABLE;
+import org.jgroups.protocols.pbcast.STABLE.StableHeader;
 import org.jgroups.stack.IpAddress;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
@@ -214,6 +224,50 @@ class TokenAttackTest extends AttackTest {
             awaitMembers(4, lb1, lb2, web1, web2);
             assertThat(victim.accept()).isNull();
         }
+    }
+
+    @Test
+    void backendMayGossipButNeitherDeclareStabilityNorUseOtherProtocols() throws Exception {
+        short stable = ClassConfigurator.getProtocolId(STABLE.class);
+        ViewId view = lb1.membership().channel().getView().getViewId();
+        Message gossip = new EmptyMessage().putHeader(stable, new StableHeader(StableHeader.STABLE_GOSSIP, view));
+        Message stability = new EmptyMessage().putHeader(stable, new StableHeader(StableHeader.STABILITY, view));
+        Message unlisted =
+                new EmptyMessage().putHeader(ClassConfigurator.getProtocolId(TCP.class), new TpHeader("test"));
+
+        attacker(RawPeer.member(port(lb1), token, Role.BACKEND, "liar", "test")).message(stability);
+
+        await().until(() -> barred() == 1);
+        assertThat(SenderRules.admitFromBackend(of(web1), gossip)).isTrue();
+        assertThat(SenderRules.admitFromBackend(of(web1), unlisted)).isFalse();
+    }
+
+    @Test
+    void memberOfTheViewIsDialledAtTheAddressInTheView() throws Exception {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (var real = new ServerSocket(0, 1, loopback)) {
+            real.setSoTimeout(10_000);
+            UUID id = UUID.randomUUID();
+            Address viewed = MemberAddress.create(
+                    id, Role.LOAD_BALANCER, "lb-3", new InetSocketAddress(loopback, real.getLocalPort()));
+            Address forged = MemberAddress.create(id, Role.LOAD_BALANCER, "lb-3", new InetSocketAddress(loopback, 1));
+            Protocol transport = web1.membership().channel().getProtocolStack().getTransport();
+            transport.down(new Event(Event.TMP_VIEW, View.create(of(lb1), 100, of(lb1), viewed)));
+
+            transport.down(new EmptyMessage(forged));
+
+            assertThatNoException().isThrownBy(() -> real.accept().close());
+        }
+    }
+
+    @Test
+    void ownRetransmissionRequestsStayWithinWhatPeersAccept() {
+        ProtocolStack stack = lb1.membership().channel().getProtocolStack();
+
+        assertThat(stack.<NAKACK2>findProtocol(NAKACK2.class).getMaxXmitReqSize())
+                .isBetween(1, 1_024);
+        assertThat(stack.<UNICAST3>findProtocol(UNICAST3.class).getMaxXmitReqSize())
+                .isBetween(1, 1_024);
     }
 
     private long barred() {
