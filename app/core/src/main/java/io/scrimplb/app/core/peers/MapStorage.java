@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.peers;
 
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.membership.Member;
 import java.time.Duration;
@@ -108,10 +109,20 @@ public final class MapStorage<V> implements TableStorage<V> {
 
     /** Like {@link #load()}, but ignores the entries that fail {@code isUsable}. */
     public void load(Predicate<V> isUsable) {
-        mergeIntoMap(file.readLines(definition.codec().decoder()::decode).stream()
-                .flatMap(List::stream)
-                .filter(isUsable)
-                .toList());
+        restore(file.readLines(definition.codec().decoder()::decode), isUsable);
+    }
+
+    /**
+     * Like {@link #load()}, but skips nothing.
+     *
+     * @throws StartException if the file is damaged or unreadable. The message ends with {@code remedy}
+     */
+    public void loadIntact(String remedy) throws StartException {
+        restore(file.readIntactLines(definition.codec().decoder()::decode, remedy), entry -> true);
+    }
+
+    private void restore(List<List<V>> lines, Predicate<V> isUsable) {
+        mergeIntoMap(lines.stream().flatMap(List::stream).filter(isUsable).toList());
         if (!entries.isEmpty()) {
             file.holds(text());
         }

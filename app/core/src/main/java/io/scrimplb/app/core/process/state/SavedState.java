@@ -2,6 +2,7 @@ package io.scrimplb.app.core.process.state;
 
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.seed.io.IoErrorText;
@@ -124,6 +125,37 @@ public final class SavedState {
             log.error("{} is damaged, so {} of its lines are ignored; {}", path(), damaged, keepDamaged(text));
         }
         return parsed;
+    }
+
+    /**
+     * Like {@link #readLines}, for a file of which no line may be lost. A missing file has no lines.
+     *
+     * @param remedy what the operator can do about an unusable file
+     * @throws StartException if the file cannot be read or has a damaged line
+     */
+    public <T> List<T> readIntactLines(Parser<T> parser, String remedy) throws StartException {
+        if (!Files.isDirectory(directory.path())) {
+            return List.of();
+        }
+        String text;
+        try {
+            text = directory.read(name).orElse("");
+        } catch (IOException e) {
+            throw unusable("cannot be read: " + IoErrorText.text(e), remedy);
+        }
+        List<T> parsed = new ArrayList<>();
+        for (String line : text.lines().toList()) {
+            try {
+                parsed.add(parser.parse(line));
+            } catch (IOException | RuntimeException e) {
+                throw unusable("is damaged in line " + (parsed.size() + 1), remedy);
+            }
+        }
+        return parsed;
+    }
+
+    private StartException unusable(String reason, String remedy) {
+        return new StartException(StartException.Kind.CONFIGURATION, path() + " " + reason + "; " + remedy);
     }
 
     private String keepDamaged(String text) {

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
@@ -47,7 +48,7 @@ public final class CredentialStore implements Feature {
     }
 
     @Override
-    public void open(FeatureContext context) {
+    public void open(FeatureContext context) throws StartException {
         table.load();
         // Fetch the peers' revocations before serving clients. Our saved routes could lead to a machine that was
         // revoked while we were down.

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.TableDefinition;
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.wire.ClaimsJson;
@@ -90,6 +91,9 @@ final class CredentialTable {
                     throw new IllegalArgumentException("a malformed id");
                 }
             }
+            if (!change.revoked().stream().allMatch(CredentialRef::isId)) {
+                throw new IllegalArgumentException("a malformed id");
+            }
             return change.entries();
         }
     }
@@ -154,9 +158,14 @@ final class CredentialTable {
         return storage;
     }
 
-    /** Reads the file of an earlier run. Blocks. */
-    void load() {
-        storage.load();
+    /**
+     * Reads the file of an earlier run. Blocks.
+     *
+     * @throws StartException if the file is damaged or unreadable, because skipping it could undo a revocation
+     */
+    void load() throws StartException {
+        storage.loadIntact("it lists the revoked credentials, so restore it from another load balancer or a backup,"
+                + " or delete it and revoke them again");
         revokeSecondUses();
     }
 

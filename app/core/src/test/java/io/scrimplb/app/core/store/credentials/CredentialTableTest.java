@@ -1,14 +1,18 @@
 package io.scrimplb.app.core.store.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.peers.TableSimulation;
 import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
 import io.scrimplb.membership.Claims;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,6 +20,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What load balancers make of the sessions that they have begun and ended apart from each other. */
 final class CredentialTableTest {
@@ -23,11 +30,11 @@ final class CredentialTableTest {
     private static final Instant END = NOW.plus(Duration.ofDays(7));
 
     private Instant now = NOW;
-    private final CredentialTable one = table();
-    private final CredentialTable other = table();
+    private final CredentialTable one = table(Path.of("unused"));
+    private final CredentialTable other = table(Path.of("unused"));
 
-    private CredentialTable table() {
-        var files = new SavedStates(new StateDirectory(Path.of("unused")), name -> new ManualWorker());
+    private CredentialTable table(Path state) {
+        var files = new SavedStates(new StateDirectory(state), name -> new ManualWorker());
         return new CredentialTable(files.file("credentials.json", ""), () -> now);
     }
 
@@ -53,7 +60,7 @@ final class CredentialTableTest {
         TableSimulation.of((process, context) -> {
                     var store = new CredentialStore(
                             process.peers, process.roster, process.files, process.worker(), process.clock);
-                    store.open(context);
+                    assertThatNoException().isThrownBy(() -> store.open(context));
                     return new TableSimulation.Replica(
                             number -> store.update(
                                     () -> store.write(new Change(List.of(), Set.of("%032x".formatted(number))))),
@@ -94,5 +101,25 @@ final class CredentialTableTest {
         meet(END.plus(CredentialTable.KEEP_SESSIONS));
         assertThat(other.all()).isEmpty();
         assertThat(other.revoked()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"issued\":[],\"revo", "{\"issued\":[],\"revoked\":[\"12?4\"]}"})
+    void aDamagedLinePreventsTheStart(String line, @TempDir Path state) throws Exception {
+        Path file = Files.createDirectory(state.resolve("cluster")).resolve("credentials.json");
+        Files.write(file, List.of("{\"issued\":[],\"revoked\":[]}", line));
+
+        assertThatThrownBy(table(state)::load)
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll(file + " is damaged in line 2", "restore it");
+    }
+
+    @Test
+    void anUnreadableFilePreventsTheStart(@TempDir Path state) throws Exception {
+        Path file = Files.createDirectories(state.resolve("cluster/credentials.json"));
+
+        assertThatThrownBy(table(state)::load)
+                .isInstanceOf(StartException.class)
+                .hasMessageContainingAll(file + " cannot be read", "restore it");
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.store.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -63,7 +64,7 @@ class EnrollmentTest {
             store = new CredentialStore(peers, roster, files, worker, clock);
             service = new EnrollmentService(store, () -> secrets, "scrimp");
             roster.open();
-            store.open(context);
+            assertThatNoException().isThrownBy(() -> store.open(context));
             network.join(id, peers);
             worker.runDue();
         }
@@ -233,7 +234,7 @@ class EnrollmentTest {
                 .contains(machine.id());
         var restarted = new CredentialStore(
                 new Peers(), new Roster(new Peers(), two.files, worker, clock), two.files, new ManualWorker(), clock);
-        restarted.open(new FeatureContext());
+        assertThatNoException().isThrownBy(() -> restarted.open(new FeatureContext()));
         assertThat(restarted.table().isRevoked(machine.id())).isTrue();
     }
 
