@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  * @param staticBackends the endpoints of the static backends, sorted by name. They replace entries with the same name in the
  *     configuration file
  * @param acmeEmail the contact address, if an operator has enabled automatic certificates
- * @param overrideStamps see {@link #overrideMillis}
+ * @param overrideLineages see {@link #overrideLineage}
  */
 public record SharedConfig(
         SettingsDocument defaults,
@@ -30,14 +30,14 @@ public record SharedConfig(
         Map<String, AdminState> members,
         List<Application> staticBackends,
         Optional<String> acmeEmail,
-        Map<String, Long> overrideStamps) {
+        Map<String, Lineage> overrideLineages) {
     public static final SharedConfig EMPTY =
             new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty(), Map.of());
 
     public SharedConfig {
         applications = Map.copyOf(applications);
         members = Map.copyOf(members);
-        overrideStamps = Map.copyOf(overrideStamps);
+        overrideLineages = Map.copyOf(overrideLineages);
         staticBackends = List.copyOf(staticBackends);
     }
 
@@ -75,7 +75,12 @@ public record SharedConfig(
 
     /** Returns when an application's override was last written or deleted, in epoch milliseconds, or 0 if never. */
     public long overrideMillis(String application) {
-        return overrideStamps.getOrDefault(application, 0L);
+        return overrideLineage(application).stampMillis();
+    }
+
+    /** Returns the lineage of an application's override, even a deleted one, or {@link Lineage#NONE}. */
+    public Lineage overrideLineage(String application) {
+        return overrideLineages.getOrDefault(application, Lineage.NONE);
     }
 
     /**
@@ -92,7 +97,7 @@ public record SharedConfig(
                         new ApplicationOverride(incomplete, Optional.empty(), Map.of()));
             }
         });
-        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideStamps);
+        return new SharedConfig(defaults, all, members, staticBackends, acmeEmail, overrideLineages);
     }
 
     /**

@@ -48,7 +48,7 @@ public final class SharedConfigReader {
 
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;
-    private final Map<String, Long> overrideStamps;
+    private final Map<String, Lineage> overrideLineages;
     private final List<Application> staticBackends;
     private Map<String, ApplicationOverride> applications;
     private SettingsDocument defaults;
@@ -78,7 +78,7 @@ public final class SharedConfigReader {
         SharedConfig config = earlier.config();
         problems = new TreeMap<>(earlier.byDocument());
         members = new HashMap<>(config.members());
-        overrideStamps = new HashMap<>(config.overrideStamps());
+        overrideLineages = new HashMap<>(config.overrideLineages());
         staticBackends = new ArrayList<>(config.staticBackends());
         applications = config.applications();
         defaults = config.defaults();
@@ -92,8 +92,8 @@ public final class SharedConfigReader {
      */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
         SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
-        documents.forEach(
-                (kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text), 0)));
+        documents.forEach((kind, byName) ->
+                byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text), Lineage.NONE)));
         return reader.result();
     }
 
@@ -101,9 +101,9 @@ public final class SharedConfigReader {
      * Adds, replaces or removes a document.
      *
      * @param text a JSON object; empty to remove it
-     * @param stampMillis when the document was written or deleted, or 0 if the store has no record of it
+     * @param lineage {@link Lineage#NONE} if the store has no record of the document
      */
-    public void put(String kind, String name, Optional<String> text, long stampMillis) {
+    public void put(String kind, String name, Optional<String> text, Lineage lineage) {
         problems.remove(kind + "/" + name);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
@@ -111,7 +111,7 @@ public final class SharedConfigReader {
                 // once, on the first change.
                 applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
                 applications.remove(name);
-                overrideStamps.compute(name, (same, before) -> stampMillis == 0 ? null : stampMillis);
+                overrideLineages.compute(name, (same, before) -> lineage.equals(Lineage.NONE) ? null : lineage);
             }
             case DocumentSchema.MEMBERS -> members.remove(name);
             case DocumentSchema.STATIC_BACKENDS ->
@@ -124,7 +124,7 @@ public final class SharedConfigReader {
                 // A document of an unknown kind has no parsed settings to remove.
             }
         }
-        text.ifPresent(content -> document(kind, name, content, stampMillis));
+        text.ifPresent(content -> document(kind, name, content, lineage.stampMillis()));
     }
 
     /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
@@ -140,7 +140,7 @@ public final class SharedConfigReader {
     public Result result() {
         staticBackends.sort(Comparator.comparing(Application::name));
         return new Result(
-                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideStamps),
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail, overrideLineages),
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 

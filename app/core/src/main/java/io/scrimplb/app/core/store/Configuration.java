@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.store;
 
+import io.scrimplb.app.core.config.Lineage;
 import io.scrimplb.app.core.process.Difference;
 import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -26,8 +26,13 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
 
     /** Returns when a document was last written or deleted, in epoch milliseconds, or 0 if there is no record of it. */
     public long stampMillis(DocumentKey key) {
+        return lineage(key).stampMillis();
+    }
+
+    /** Returns the lineage of a document, even a deleted one, or {@link Lineage#NONE} if there is no record of it. */
+    public Lineage lineage(DocumentKey key) {
         Document document = documents.get(key);
-        return document == null ? 0 : document.current().time().toEpochMilli();
+        return document == null ? Lineage.NONE : document.lineage();
     }
 
     /** Returns the JSON content of all documents of a kind, keyed by name. */
@@ -49,7 +54,7 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
     /** Returns a copy with one document updated to the given revision.  */
     public Configuration with(Revision revision) {
         SortedMap<DocumentKey, Document> changed = new TreeMap<>(documents);
-        changed.put(revision.key(), new Document(revision, List.of()));
+        changed.put(revision.key(), new Document(revision));
         return new Configuration(changed);
     }
 }

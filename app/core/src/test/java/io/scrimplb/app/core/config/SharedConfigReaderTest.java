@@ -60,9 +60,9 @@ final class SharedConfigReaderTest {
                 "applications/a", "{'max-in-flight': 1}",
                 "applications/b", "{'maintenance': {}}");
         SharedConfigReader reader = new SharedConfigReader(first);
-        reader.put("static-backends", "b", Optional.of("{\"addresses\": [\"10.0.0.2:80\"]}"), 0);
-        reader.put("static-backends", "gone", Optional.empty(), 0);
-        reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"), 0);
+        reader.put("static-backends", "b", Optional.of("{\"addresses\": [\"10.0.0.2:80\"]}"), Lineage.NONE);
+        reader.put("static-backends", "gone", Optional.empty(), Lineage.NONE);
+        reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"), Lineage.NONE);
         SharedConfig next = reader.result().config();
         assertThat(next.staticBackends()).isEqualTo(fresh.config().staticBackends());
         assertThat(next.staticBackends().get(0))

@@ -146,7 +146,7 @@ final class Mirror {
             DocumentKey key = entry.key();
             remove(key);
             entries.put(key, entry);
-            entry.inForce().ifPresent(revision -> documents.put(key, new Document(revision, List.of())));
+            entry.inForce().ifPresent(revision -> documents.put(key, new Document(revision)));
             entry.refusal().ifPresent(refusal -> refusals.put(key, refusal));
             chars += entry.chars();
             digest += entry.digest();

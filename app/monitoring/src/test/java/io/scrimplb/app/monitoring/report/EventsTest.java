@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.Lineage;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;
@@ -155,8 +156,8 @@ final class EventsTest {
         changes.accept(Configuration.EMPTY.with(winner));
 
         for (Revision current : List.of(winner, revision("r2", "alice", ""))) {
-            changes.accept(
-                    new Configuration(new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser))))));
+            changes.accept(new Configuration(
+                    new TreeMap<>(Map.of(winner.key(), new Document(current, List.of(loser), Lineage.NONE)))));
         }
 
         assertThat(events("").findValuesAsText("kind"))

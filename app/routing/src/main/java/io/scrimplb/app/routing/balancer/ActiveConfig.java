@@ -293,7 +293,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader reader = new SharedConfigReader(earlier);
         for (DocumentKey key :
                 after.since(before).keys(document -> document.current().key())) {
-            reader.put(key.kind(), key.name(), after.content(key), after.stampMillis(key));
+            reader.put(key.kind(), key.name(), after.content(key), after.lineage(key));
         }
         return reader.result();
     }

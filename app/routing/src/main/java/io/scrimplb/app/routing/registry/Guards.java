@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.core.config.Lineage;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.registry.Guard.Layer;
@@ -100,17 +101,39 @@ final class Guards {
         return candidate.source().isLimited() ? Guard.MAX_ROUTES / 2 : Guard.MAX_ROUTES;
     }
 
-    /** Lifts the protection that the operator has taken out of overrides. */
+    /**
+     * Lifts the protection that the operator has taken out of overrides. A later revision is not enough, because it
+     * may have been written at a load balancer that had missed the protection.
+     */
     void liftForOverrides() {
         for (Entry entry : entries.values()) {
             entry.protections.removeIf(protection -> protection.layer() == Layer.OVERRIDE
-                    && policy.shared().overrideMillis(protection.source()) > protection.timeMillis()
+                    && lineage(protection).descendsFrom(protection.timeMillis())
                     && policy.claims().operatorSettings(protection.source()).isPresent()
-                    && policy.claims()
-                            .defaults()
-                            .overrideAccessHash(protection.source())
-                            .isEmpty());
+                    && currentHash(protection).isEmpty());
+            entry.protections.replaceAll(this::atCurrentRevision);
         }
+    }
+
+    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
+    private Protection atCurrentRevision(Protection protection) {
+        if (protection.layer() != Layer.OVERRIDE || currentHash(protection).isEmpty()) {
+            return protection;
+        }
+        Lineage lineage = lineage(protection);
+        boolean restored = lineage.stampMillis() > protection.timeMillis()
+                && currentHash(protection).equals(protection.hash());
+        return restored || lineage.descendsFrom(protection.timeMillis())
+                ? new Protection(Layer.OVERRIDE, protection.hash(), protection.source(), lineage.stampMillis())
+                : protection;
+    }
+
+    private Lineage lineage(Protection override) {
+        return policy.shared().overrideLineage(override.source());
+    }
+
+    private String currentHash(Protection override) {
+        return policy.claims().defaults().overrideAccessHash(override.source());
     }
 
     /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
@@ -161,6 +184,10 @@ final class Guards {
     private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
         boolean later = offered.timeMillis() > required.timeMillis();
         boolean sameSource = offered.source().equals(required.source());
+        if (sameSource && required.layer() == Layer.OVERRIDE) {
+            // The guard has moved to the current revision if that descends from the protecting one.
+            return offered.timeMillis() == required.timeMillis();
+        }
         // A file that is restored from a backup has its old time. An old container, however, may merely have restarted.
         boolean restored = sameSource
                 && offered.layer() == Layer.DEFINITION

@@ -186,6 +186,56 @@ class GuardsTest {
         assertThat(answer()).isEqualTo("503");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEditThatMissedTheProtectionClosesTheRouteUntilTheFilterIsRestored(boolean open) {
+        String edit = open ? OPEN : OTHER_ALLOW;
+        cluster.decide("applications", "admin", ALLOW);
+        run("one", file("admin", URL, OPEN, 1));
+
+        cluster.overrideUnaware("admin", edit);
+        assertThat(answer()).isEqualTo("503");
+        cluster.decide("applications", "admin", OPEN);
+        assertThat(answer()).isEqualTo("503");
+
+        cluster.decide("applications", "admin", ALLOW);
+        assertThat(answer()).isEqualTo("admin protected");
+        cluster.decide("applications", "admin", edit);
+        assertThat(answer()).isEqualTo(open ? "admin open" : "admin protected");
+    }
+
+    @Test
+    void aGuardHoldsEvenIfItsRevisionNeverArrives() {
+        var other = new TestCluster();
+        other.decide("applications", "admin", ALLOW);
+        other.backend("one", file("admin", URL, OPEN, 1)).registry.spec();
+        cluster.pass(Duration.ofSeconds(1));
+        cluster.decide("applications", "admin", OPEN);
+
+        cluster.registry.mergeGuards(other.guards);
+
+        assertThat(run("one", file("admin", URL, OPEN, 1))).isEqualTo("503");
+        assertThat(followHint()).isEqualTo("admin open");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void protectionCanBeTakenOutAfterMoreEditsThanTheStoreRemembers(boolean served) {
+        cluster.decide("applications", "admin", ALLOW);
+        run("one", file("admin", URL, OPEN, 1));
+        if (!served) {
+            run("one");
+        }
+        for (int edit = 0; edit < 24; edit++) {
+            cluster.decide("applications", "admin", edit < 12 ? ALLOW : OTHER_ALLOW);
+            assertThat(answer()).isEqualTo(served ? "admin protected" : "503");
+        }
+
+        cluster.decide("applications", "admin", OPEN);
+
+        assertThat(answer()).isEqualTo(served ? "admin open" : "site open");
+    }
+
     @Test
     void aFilterThatAllApplicationsHaveGuardsNothing() {
         cluster.decide("defaults", "applications", ALLOW);

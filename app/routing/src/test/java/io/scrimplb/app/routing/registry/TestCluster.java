@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.Lineage;
 import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.model.application.Announcement;
@@ -281,22 +282,36 @@ public final class TestCluster {
 
     /** The same for several documents, by name. */
     public void decide(String kind, Map<String, String> texts) {
+        decide(kind, texts, true);
+    }
+
+    /** Receives an override from a load balancer that had missed all earlier revisions. */
+    void overrideUnaware(String name, String text) {
+        decide("applications", Map.of(name, text), false);
+    }
+
+    /** The store remembers only the parent of each revision. */
+    private void decide(String kind, Map<String, String> texts, boolean hasParent) {
         Map<String, String> documents = new HashMap<>(texts);
         documents.replaceAll((name, text) -> text.replace('\'', '"'));
         SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
         assertThat(read.problems()).isEmpty();
         SharedConfig config = read.config();
         long stamp = clock.millis() + ++documentChanges;
-        Map<String, Long> stamps = new HashMap<>();
-        Stream.concat(policyInForce.shared().overrideStamps().keySet().stream(), texts.keySet().stream())
-                .forEach(name -> stamps.put(name, stamp));
+        Map<String, Lineage> lineages = new HashMap<>();
+        Stream.concat(policyInForce.shared().overrideLineages().keySet().stream(), texts.keySet().stream())
+                .forEach(name -> {
+                    Set<Long> parents =
+                            hasParent ? Set.of(policyInForce.shared().overrideMillis(name)) : Set.of();
+                    lineages.put(name, new Lineage(stamp, Optional.of(parents)));
+                });
         policyInForce = policy(new SharedConfig(
                 config.defaults(),
                 config.applications(),
                 config.members(),
                 config.staticBackends(),
                 config.acmeEmail(),
-                stamps));
+                lineages));
         registry.policy(policyInForce);
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.store.embedded;
 
+import io.scrimplb.app.core.config.Lineage;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.Revision;
@@ -61,7 +62,21 @@ record DocumentHistory(List<Revision> revisions) {
                 revisions.stream()
                         .skip(1)
                         .filter(revision -> !parents.contains(revision.id()))
-                        .toList());
+                        .toList(),
+                lineage());
+    }
+
+    /** One pass is enough, because parents are older than their children. */
+    private Lineage lineage() {
+        Set<String> ids = new HashSet<>(current().parents());
+        Set<Long> stamps = new HashSet<>();
+        for (Revision revision : revisions) {
+            if (ids.contains(revision.id())) {
+                ids.addAll(revision.parents());
+                stamps.add(revision.time().toEpochMilli());
+            }
+        }
+        return new Lineage(current().time().toEpochMilli(), Optional.of(stamps));
     }
 
     /** Returns the approximate length of the encoded revisions. */

@@ -167,8 +167,7 @@ public final class EmbeddedStore implements ConfigStore {
             throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + edit.key());
         }
         // Unchanged content gets a revision too, to overrule edits that have not arrived yet. But a script that saves
-        // the
-        // same content again and again must not use up the history.
+        // the same content again and again must not use up the history.
         if (history.isPresent()
                 && history.get().repeats(content)
                 && roster.away().isEmpty()) {

@@ -102,7 +102,10 @@ final class StoreHistoryTest {
         Revision later = put(b, "{\"b\":1}");
         partition();
 
-        assertThat(agreedDocument()).isEqualTo(new Document(later, List.of(earlier)));
+        assertThat(agreedDocument().current()).isEqualTo(later);
+        assertThat(agreedDocument().lost()).containsExactly(earlier);
+        assertThat(agreedDocument().lineage().descendsFrom(earlier.time().toEpochMilli()))
+                .isFalse();
     }
 
     @Test
@@ -123,7 +126,8 @@ final class StoreHistoryTest {
         put(a, "{\"a\":1}");
         Revision second = put(b, "{}");
 
-        assertThat(agreedDocument()).isEqualTo(new Document(second, List.of()));
+        assertThat(agreedDocument().current()).isEqualTo(second);
+        assertThat(agreedDocument().lost()).isEmpty();
     }
 
     @Test
