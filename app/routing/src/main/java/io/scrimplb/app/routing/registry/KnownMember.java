@@ -157,13 +157,18 @@ final class KnownMember {
                 && facts.address().equals(other.facts.address());
     }
 
-    /** Returns false if this member has applications, but none with the name or the port of one of the other's. */
+    /** Returns false if this member has applications, but none that continues one of the other's. */
     boolean mayContinue(KnownMember other) {
         return announcement.applications().isEmpty()
                 || announcement.applications().stream()
                         .anyMatch(own -> other.announcement.applications().stream()
-                                .anyMatch(earlier -> own.name().equals(earlier.name())
-                                        || (own.hasPort() && own.applicationPort() == earlier.applicationPort())));
+                                .anyMatch(earlier -> continues(own, earlier)));
+    }
+
+    /** Another version on another port does not count, because the earlier one may still be serving beside it. */
+    private static boolean continues(Application own, Application earlier) {
+        return (own.name().equals(earlier.name()) && Objects.equals(own.version(), earlier.version()))
+                || (own.hasPort() && own.applicationPort() == earlier.applicationPort());
     }
 
     /** Returns the member as the planner sees it, or empty if it has not announced anything yet. */

@@ -148,6 +148,19 @@ class RegistryVersionsTest {
         assertThat(joined.spec().upstreams().get(0).endpoints()).hasSize(1);
     }
 
+    @Test
+    void aWaitingVersionOnTheSameMachineIsNotMistakenForARestartOfTheDeadBackend() {
+        cluster.backend("a", catalog("2.4.2", null)).registry.spec();
+        cluster.leave("a");
+        List<SavedBackend> away = cluster.registry.awayInUse();
+
+        cluster.nextRun("a", catalog("2.5.1", null).withPort(3999));
+        cluster.registry.adopt(away);
+
+        assertThat(upstream().endpoints()).extracting(EndpointSpec::version).containsExactlyInAnyOrder("2.4.2", "2.5.1");
+        assertThat(upstream().split().waits("2.5.1")).isTrue();
+    }
+
     private void decide(RolloutAction action, String version) throws RolloutAction.Refused {
         cluster.registry.rollouts().decide("catalog", action, version, "alice", false, cluster.clock.instant());
         cluster.registry.rolloutsChanged();
