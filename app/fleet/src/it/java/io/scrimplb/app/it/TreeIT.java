@@ -453,13 +453,15 @@ class TreeIT {
 
         Waiting.routed(port, "www.shop.test", "child");
         Waiting.until(
-                "the status has it",
-                () -> !top.admin().endpoints("allowed@www.shop.test:" + port).isEmpty());
+                "the status has it", () -> !top.admin().endpoints("allowed").isEmpty());
         assertThat(HttpClientConnection.get(port, "foreign.test", "/").status()).isEqualTo(404);
+        assertThat(HttpClientConnection.get(port, "bank.shop.test", "/").body()).isEqualTo("bank");
         assertThat(HttpClientConnection.get(port, "bank.shop.test", "/login").body())
-                .isEqualTo("bank");
+                .as("a token grants all paths of its domains")
+                .isEqualTo("child");
         assertThat(top.admin().endpoints("bank")).containsExactly("127.0.0.1:" + bank);
-        assertThat(top.admin().endpoints("bank@mine.shop.test:" + port)).hasSize(1);
+        assertThat(HttpClientConnection.get(port, "mine.shop.test", "/").status())
+                .isEqualTo(404);
         assertThat(top.balancer().listeners()).doesNotContainKey("" + otherPort);
         assertThat(top.admin().status().path("members"))
                 .extracting(member -> member.path("role").asText())
@@ -474,7 +476,7 @@ class TreeIT {
             return Stream.of(
                             "foreign.test, which its join token does not allow",
                             "port " + otherPort + ", which its join token",
-                            "application login@")
+                            "because it has the same name as")
                     .allMatch(problems::contains);
         });
     }

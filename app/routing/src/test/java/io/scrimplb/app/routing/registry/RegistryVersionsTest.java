@@ -157,7 +157,9 @@ class RegistryVersionsTest {
         cluster.nextRun("a", catalog("2.5.1", null).withPort(3999));
         cluster.registry.adopt(away);
 
-        assertThat(upstream().endpoints()).extracting(EndpointSpec::version).containsExactlyInAnyOrder("2.4.2", "2.5.1");
+        assertThat(upstream().endpoints())
+                .extracting(EndpointSpec::version)
+                .containsExactlyInAnyOrder("2.4.2", "2.5.1");
         assertThat(upstream().split().waits("2.5.1")).isTrue();
     }
 
