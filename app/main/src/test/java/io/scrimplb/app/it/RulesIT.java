@@ -82,7 +82,13 @@ class RulesIT {
                         "when.paths does not match", "the application gets Host: localhost", "the application gets /x");
 
         backend.term();
-        Waiting.until("it answers no more", () -> get("old.test", "/").status() == 503);
+        backend.awaitExit();
+        Waiting.until(
+                "the backend is absent",
+                () -> balancer.admin().status().path("members").toString().contains("\"away\""));
+        assertThat(get("old.test", "/").body())
+                .as("an absent backend keeps its definitions")
+                .isEqualTo("moved");
     }
 
     private JsonNode json(String text) throws IOException {
