@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 /** A member that cannot join logs the reason, in one line and once. */
 class MisconfigurationTest extends ClusterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-    private static final ProtocolVersions NEXT = new ProtocolVersions(5, 6, ProtocolVersions.OWN.stream());
+    private static final ProtocolVersions NEXT = new ProtocolVersions(
+            ProtocolVersions.OWN.greatest() + 1, ProtocolVersions.OWN.greatest() + 2, ProtocolVersions.OWN.stream());
 
     private final List<AutoCloseable> sockets = new ArrayList<>();
     private final ClusterSecret secret = ClusterSecret.generate();
