@@ -31,12 +31,15 @@ check_second_machine() {
   quietly on second apt-get install -y "/home/admin/${deb##*/}"
   in_network second python3 "$checks/application.py" 8082 2>/dev/null &
 
+  same "ports that others can reach before an invitation" 80 "$(open_ports)"
+  line=$(as_admin server sudo scrimp invite second-backend)
+  await "the cluster port after an invitation" prints "80 9999" open_ports
+
   quietly on second systemd-run --unit stranger --property StateDirectory=stranger scrimp backend --join 203.0.113.5 --app shop=8082,shop.test
   await "the refusal of a stranger" journal_has second stranger "has a cluster-secret"
   quietly on second systemctl stop stranger
   [[ $(on server scrimp status) != *shop* ]] || fail "a stranger has announced an application"
 
-  line=$(as_admin server sudo scrimp invite second-backend)
   has "the printed command" "sudo scrimp backend --join" "$line"
   # shellcheck disable=SC2086
   has "the pasted command" "has joined" "$(as_admin second $line --app shop=8082,shop.test 2>&1)"

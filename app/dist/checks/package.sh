@@ -95,7 +95,7 @@ check_start() {
 
   # 400 is CAP_NET_BIND_SERVICE.
   check_confinement server scrimplb 400
-  same "ports that others can reach" "80 9999" "$(open_ports)"
+  same "ports that others can reach" 80 "$(open_ports)"
   has "a second service" "needs only one" "$(as_admin server sudo scrimp backend --docker 2>&1 || true)"
   say "the load balancer runs under its unit, not as root, and no backend is set up beside it"
 }
