@@ -27,8 +27,7 @@ class MachineMetricsIT {
 
         Waiting.until("the load is exported", () -> series(admin).size() == 6);
         assertThat(series(admin))
-                .allMatch(line ->
-                        line.matches("\\w+\\{address=\"127.0.0.1\",machine=\"[\\w.-]+\",owner=\"operator\"} \\S+"));
+                .allMatch(line -> line.matches("\\w+\\{address=\"127.0.0.1\",machine=\"[\\w.-]+\"} \\S+"));
 
         backend.kill();
         Waiting.until("the series are removed", () -> series(admin).isEmpty());
