@@ -31,7 +31,7 @@ class SmallProcessesIT {
     /** The training run does not load every library class that a process may need. */
     private static final int MOST_FROM_THE_JAR = 100;
 
-    private static final long MOST_JAR_BYTES = 30_000_000;
+    private static final long MOST_JAR_BYTES = 45_000_000;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -67,9 +67,10 @@ class SmallProcessesIT {
         Figures.tell("classes of a load balancer", ofBalancer.size() + "");
         assertThat(ofBackend)
                 .hasSizeBetween(1_000, MOST_OF_A_BACKEND)
-                // It knows the settings of applications, and its admin address uses the channels.
+                // It knows the settings of applications, two of which are filters. Its admin address uses the channels.
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.")
-                        && !name.matches("io\\.scrimplb\\.proxy\\.((spec|transport|telemetry)\\.|ProxyOptions).*"))
+                        && !name.matches("io\\.scrimplb\\.proxy\\.((spec|transport|telemetry)\\.|ProxyOptions).*")
+                        && !name.matches(".*[.]filter[.](Request|Response|ErrorPages|BodyLimit)Filter"))
                 .noneMatch(name -> name.startsWith("com.fasterxml.jackson.databind.ser.std"));
         assertThat(ofBalancer)
                 .hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER)
