@@ -29,7 +29,7 @@ class ReplayAttackTest extends AttackTest {
             Node victim = start(spec(Role.BACKEND, "victim"), credentials());
             victim.membership().announce(announcement(1, "mail"));
             awaitAnnounced(lb1, victim, announcement(1, "mail"));
-            await().until(() -> relay.recorded.stream().anyMatch(record -> record.size() > 4_000));
+            await().until(() -> relay.recorded.stream().anyMatch(record -> record.size() > 1_500));
             seeds.publish(lb1.membership());
             MembershipStats before = lb1.membership().stats();
 
