@@ -23,7 +23,7 @@
   </modules>
 
   <properties>
-    <!-- The tests of all modules run in this directory, because they read docs, dist and docker, and start target/scrimp-proxy.jar. -->
+    <!-- The tests of all modules run in this directory, because they read docs and dist, and start target/scrimp-proxy.jar. -->
     <scrimp.test.directory>${project.basedir}/..</scrimp.test.directory>
   </properties>
 

@@ -15,12 +15,12 @@
 
   <!-- None of them may depend on another. ScrimpModules has the same list. -->
   <modules>
-    <module>../agent</module>
-    <module>../acme</module>
-    <module>../access</module>
-    <module>../files</module>
-    <module>../monitoring</module>
-    <module>../fleet</module>
+    <module>agent</module>
+    <module>acme</module>
+    <module>access</module>
+    <module>files</module>
+    <module>monitoring</module>
+    <module>fleet</module>
   </modules>
 
   <!-- Each module, and its tests, which contain helpers and the samples for the page of metrics. -->
@@ -98,27 +98,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <pluginManagement>
-      <plugins>
-        <plugin>
-          <artifactId>maven-compiler-plugin</artifactId>
-          <executions>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <!-- The integration tests of a feature module need the jar, so main compiles and runs them with its own. -->
-                <compileSourceRoots>
-                  <root>${project.build.testSourceDirectory}</root>
-                  <root>${project.basedir}/../files/src/it/java</root>
-                  <root>${project.basedir}/../fleet/src/it/java</root>
-                </compileSourceRoots>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
-      </plugins>
-    </pluginManagement>
-  </build>
 </project>

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Builds the Dockerfile with buildah, on Debian from debootstrap, and runs the compose files with Podman.
 
-docker=$top/app/docker
+docker=$top/app/dist/docker
 
 # Podman and buildah keep everything in $work.
 configure_containers() {

@@ -32,7 +32,7 @@ class ContainerScriptIT {
                 "dash",
                 directory,
                 Map.of("JAVA_HOME", directory.toString(), "PATH", bin + ":" + System.getenv("PATH")),
-                Path.of("docker/hello/start.sh").toAbsolutePath().toString());
+                Path.of("dist/docker/hello/start.sh").toAbsolutePath().toString());
         Waiting.until("both run", () -> script.stdout().size() == 2);
 
         script.term();

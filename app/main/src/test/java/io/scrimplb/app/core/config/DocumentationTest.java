@@ -56,7 +56,7 @@ final class DocumentationTest {
     static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
         pages.addAll(files(DOCS, Integer.MAX_VALUE, ".md"));
-        for (String directory : List.of("", "app/docker", "proxy-core/bench", "membership/bench")) {
+        for (String directory : List.of("", "app/dist/docker", "proxy-core/bench", "membership/bench")) {
             pages.addAll(files(TOP.resolve(directory), 1, ".md"));
         }
         return pages;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag(Part.PROGRAMS)
 class PhpBesideNginxIT {
 
-    private static final Path TABLE = Path.of("files/src/it/php-beside-nginx.txt");
+    private static final Path TABLE = Path.of("main/src/test/resources/php-beside-nginx.txt");
 
     /** Debian's FastCGI parameters, with the rules that correspond to {@link #APPLICATIONS}. */
     private static final String NGINX = """

@@ -6,28 +6,22 @@
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-app</artifactId>
     <version>1.0.0</version>
+    <relativePath>../..</relativePath>
   </parent>
 
-  <artifactId>scrimp-fleet</artifactId>
-  <name>Scrimp LB: fleet</name>
-  <description>DNS, the virtual IP, trees, the orchestrator and PostgreSQL</description>
+  <artifactId>scrimp-agent</artifactId>
+  <name>Scrimp LB: agent</name>
+  <description>The applications of this machine: application files, containers, deploys, sleep and announcing</description>
+
+  <properties>
+    <scrimp.test.directory>${project.basedir}/../..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-routing</artifactId>
       <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.postgresql</groupId>
-      <artifactId>postgresql</artifactId>
-      <exclusions>
-        <!-- Annotations that nothing reads at run time. -->
-        <exclusion>
-          <groupId>org.checkerframework</groupId>
-          <artifactId>checker-qual</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>

@@ -6,11 +6,16 @@
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-app</artifactId>
     <version>1.0.0</version>
+    <relativePath>../..</relativePath>
   </parent>
 
   <artifactId>scrimp-monitoring</artifactId>
   <name>Scrimp LB: monitoring</name>
   <description>Metrics, the access log, history, alerts, the doctor and the console</description>
+
+  <properties>
+    <scrimp.test.directory>${project.basedir}/../..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>

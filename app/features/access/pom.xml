@@ -6,11 +6,16 @@
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-app</artifactId>
     <version>1.0.0</version>
+    <relativePath>../..</relativePath>
   </parent>
 
   <artifactId>scrimp-access</artifactId>
   <name>Scrimp LB: access</name>
   <description>Passwords, forward auth, OpenID Connect, bans and shared rate limits</description>
+
+  <properties>
+    <scrimp.test.directory>${project.basedir}/../..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>

@@ -1,5 +1,5 @@
 # Scrimp LB as an image. Build it from the top of the repository:
-#   docker build -f app/docker/Dockerfile -t scrimp-lb .
+#   docker build -f app/dist/docker/Dockerfile -t scrimp-lb .
 # BASE_IMAGE must be Debian 12.
 ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
 
@@ -15,12 +15,12 @@ RUN --mount=type=cache,target=/root/.m2 \
     { [ -n "$JAR" ] || mvn -B -ntp -q -Pjar-only package; } \
  && mkdir -p /out/hello \
  && cp "${JAR:-app/target/scrimp-proxy.jar}" /out/scrimp-proxy.jar \
- && javac -d /out/hello app/docker/hello/Hello.java
+ && javac -d /out/hello app/dist/docker/hello/Hello.java
 
 FROM ${BASE_IMAGE} AS runtime
 # The same line as above, so that it runs once if both stages are for the same processor.
 RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
-COPY app/docker/java-modules /
+COPY app/dist/docker/java-modules /
 RUN jlink --add-modules "$(grep -v '^#' /java-modules | paste -sd,)" \
       --strip-debug --no-header-files --no-man-pages --output /out/java \
  && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts
@@ -39,9 +39,9 @@ LABEL org.opencontainers.image.title="Scrimp LB" \
 COPY --from=runtime /out/java /opt/java
 COPY --from=runtime /out/native /usr/java/packages/lib
 COPY --from=build /out/scrimp-proxy.jar /usr/share/scrimplb/scrimp-proxy.jar
-COPY --chmod=0755 app/dist/scrimp app/docker/with-secret /usr/bin/
+COPY --chmod=0755 app/dist/scrimp app/dist/docker/with-secret /usr/bin/
 # It comes before /usr/bin/scrimp in the PATH, also for the health check and for 'docker exec'.
-COPY --chmod=0755 app/docker/drop-root /usr/local/bin/scrimp
+COPY --chmod=0755 app/dist/docker/drop-root /usr/local/bin/scrimp
 ENV JAVA_HOME=/opt/java LANG=C.UTF-8
 # The user's number is fixed, for the owners of volumes, and high, so that it is nobody's on the host.
 RUN useradd --uid 10001 --user-group --no-log-init --home-dir /data --shell /bin/false scrimplb \
@@ -68,7 +68,7 @@ CMD ["lb"]
 # An application with a backend beside it, here the tiny one that compose.yaml runs three times.
 FROM scrimp AS hello
 COPY --from=build /out/hello /opt/hello
-COPY --chmod=0755 app/docker/hello/start.sh /opt/hello/start.sh
+COPY --chmod=0755 app/dist/docker/hello/start.sh /opt/hello/start.sh
 ENTRYPOINT ["/opt/hello/start.sh"]
 CMD []
 

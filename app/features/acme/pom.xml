@@ -6,11 +6,16 @@
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-app</artifactId>
     <version>1.0.0</version>
+    <relativePath>../..</relativePath>
   </parent>
 
-  <artifactId>scrimp-agent</artifactId>
-  <name>Scrimp LB: agent</name>
-  <description>The applications of this machine: application files, containers, deploys, sleep and announcing</description>
+  <artifactId>scrimp-acme</artifactId>
+  <name>Scrimp LB: acme</name>
+  <description>Automatic certificates</description>
+
+  <properties>
+    <scrimp.test.directory>${project.basedir}/../..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -19,15 +24,19 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-core</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
+      <groupId>org.shredzone.acme4j</groupId>
+      <artifactId>acme4j-client</artifactId>
+      <exclusions>
+        <!-- 10 MB for requests and certificates that a few lines of DER make; nothing that is called here loads them. -->
+        <exclusion>
+          <groupId>org.bouncycastle</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-routing</artifactId>
+      <artifactId>scrimp-core</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

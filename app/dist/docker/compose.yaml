@@ -1,5 +1,5 @@
 # One load balancer and three backends that find it by its name:
-#   docker compose -f app/docker/compose.yaml up --build
+#   docker compose -f app/dist/docker/compose.yaml up --build
 #   curl http://127.0.0.1:8080/
 name: scrimp
 
@@ -22,8 +22,8 @@ services:
     <<: *member
     image: scrimp-lb
     build:
-      context: ../..
-      dockerfile: app/docker/Dockerfile
+      context: ../../..
+      dockerfile: app/dist/docker/Dockerfile
     entrypoint: [with-secret, scrimp]
     command: [lb]
     # The load balancer takes three quarters of this limit. With less, it saves memory at the cost of speed.
@@ -41,8 +41,8 @@ services:
     <<: *member
     image: scrimp-lb-hello
     build:
-      context: ../..
-      dockerfile: app/docker/Dockerfile
+      context: ../../..
+      dockerfile: app/dist/docker/Dockerfile
       target: hello
     entrypoint: [with-secret, /opt/hello/start.sh]
     volumes:

@@ -6,11 +6,16 @@
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-app</artifactId>
     <version>1.0.0</version>
+    <relativePath>../..</relativePath>
   </parent>
 
-  <artifactId>scrimp-acme</artifactId>
-  <name>Scrimp LB: acme</name>
-  <description>Automatic certificates</description>
+  <artifactId>scrimp-fleet</artifactId>
+  <name>Scrimp LB: fleet</name>
+  <description>DNS, the virtual IP, trees, the orchestrator and PostgreSQL</description>
+
+  <properties>
+    <scrimp.test.directory>${project.basedir}/../..</scrimp.test.directory>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -19,19 +24,26 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>org.shredzone.acme4j</groupId>
-      <artifactId>acme4j-client</artifactId>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
       <exclusions>
-        <!-- 10 MB for requests and certificates that a few lines of DER make; nothing that is called here loads them. -->
+        <!-- Annotations that nothing reads at run time. -->
         <exclusion>
-          <groupId>org.bouncycastle</groupId>
-          <artifactId>*</artifactId>
+          <groupId>org.checkerframework</groupId>
+          <artifactId>checker-qual</artifactId>
         </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-routing</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>
