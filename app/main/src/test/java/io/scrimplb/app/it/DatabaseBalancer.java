@@ -91,7 +91,7 @@ final class DatabaseBalancer {
     /** Runs {@code scrimp store} on its machine, with only those parts of Java that the container image has. */
     Scrimp storeCommand(String arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(("store " + arguments).split(" ", -1)));
-        List<String> modules = Files.readAllLines(Path.of("docker", "java-modules")).stream()
+        List<String> modules = Files.readAllLines(Path.of("dist/docker/java-modules")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .toList();
         words.addAll(List.of("-c", file()));
