@@ -4,8 +4,11 @@ import { ask, change } from './changes.js';
 import { list, plural } from './format.js';
 import { Field, html, notify, Select } from './ui.js';
 
-const ofEndpoint = (application, endpoint, values) => ({ document: `applications/${application}`, body: { endpoints: { [endpoint.address]: values } } });
-const verb = state => state === 'disabled' ? 'Disable' : 'Drain';
+const ofEndpoint = (application, endpoint, values) => ({
+  document: `applications/${application}`,
+  body: { endpoints: { [endpoint.address]: values } },
+});
+const verb = state => (state === 'disabled' ? 'Disable' : 'Drain');
 
 const outOfService = {
   initial: { state: 'draining' },
@@ -15,14 +18,20 @@ const outOfService = {
 };
 
 /** For an action that has to read something before it can ask. */
-const reading = action => (...values) => action(...values).catch(error => notify(error.message));
+const reading =
+  action =>
+  (...values) =>
+    action(...values).catch(error => notify(error.message));
 
 export function drain(application, endpoint) {
   change({
     ...outOfService,
     title: `Take ${endpoint.label} out of service?`,
     text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now. If no endpoint is left, clients get 503.`,
-    step: ({ state }) => ({ ...ofEndpoint(application, endpoint, { state }), comment: `${verb(state)} ${endpoint.label} for ${application}` }),
+    step: ({ state }) => ({
+      ...ofEndpoint(application, endpoint, { state }),
+      comment: `${verb(state)} ${endpoint.label} for ${application}`,
+    }),
   });
 }
 
@@ -35,12 +44,18 @@ export const drainAt = reading(async (application, address) => {
 
 /** Puts an endpoint back, or its machine if that was taken out as a whole. */
 export const enable = reading(async (application, endpoint) => {
-  const machine = (await read('machines')).machines.find(one => one.member === endpoint.member && one.service !== 'enabled');
+  const machine = (await read('machines')).machines.find(
+    one => one.member === endpoint.member && one.service !== 'enabled',
+  );
   const own = (await readDocument(`applications/${application}`)).content?.endpoints?.[endpoint.address]?.state;
   if (machine && !own) return enableMachine(machine);
   return change({
-    title: `Put ${endpoint.label} back into service?`, action: 'Put back',
-    step: () => ({ ...ofEndpoint(application, endpoint, { state: null }), comment: `Put ${endpoint.label} back for ${application}` }),
+    title: `Put ${endpoint.label} back into service?`,
+    action: 'Put back',
+    step: () => ({
+      ...ofEndpoint(application, endpoint, { state: null }),
+      comment: `Put ${endpoint.label} back for ${application}`,
+    }),
   });
 });
 
@@ -52,25 +67,34 @@ export function weigh(application, endpoint) {
     fields: field => html`<${Field} label="Weight" type="number" min="0" max="1000" required ...${field('weight')} />`,
     action: 'Set weight',
     step: ({ weight }) => ({
-      ...ofEndpoint(application, endpoint, { weight: Number(weight) }), comment: `Weight ${weight} for ${endpoint.label} of ${application}`,
+      ...ofEndpoint(application, endpoint, { weight: Number(weight) }),
+      comment: `Weight ${weight} for ${endpoint.label} of ${application}`,
     }),
   });
 }
 
 /** @param problems those of the cluster. An application that is in trouble may need this machine even if it has other endpoints */
 export function drainMachine(machine, problems) {
-  const troubled = (machine.applications ?? []).filter(name => problems.some(({ subject }) => subject.kind === 'application' && subject.name === name));
+  const troubled = (machine.applications ?? []).filter(name =>
+    problems.some(({ subject }) => subject.kind === 'application' && subject.name === name),
+  );
   change({
     ...outOfService,
     title: `Take ${machine.name} out of service?`,
     text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
-    step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.name}` }),
+    step: ({ state }) => ({
+      document: `members/${machine.host}`,
+      method: 'PUT',
+      body: { state },
+      comment: `${verb(state)} ${machine.name}`,
+    }),
   });
 }
 
 export function enableMachine(machine) {
   change({
-    title: `Put ${machine.name} back into service?`, action: 'Put back',
+    title: `Put ${machine.name} back into service?`,
+    action: 'Put back',
     step: () => ({ document: `members/${machine.host}`, method: 'DELETE', comment: `Put ${machine.name} back` }),
   });
 }
@@ -87,14 +111,19 @@ const POLICIES = [
 ];
 
 export const balance = reading(async application => {
-  const document = `applications/${application}`, now = (await readDocument(document)).content?.balance;
+  const document = `applications/${application}`;
+  const now = (await readDocument(document)).content?.balance;
   change({
     title: `Balancing of ${application}`,
     text: 'Requests in flight are not affected.',
-    initial: { policy: typeof now === 'string' ? now : now?.policy ?? 'own' },
+    initial: { policy: typeof now === 'string' ? now : (now?.policy ?? 'own') },
     fields: field => html`<${Select} label="Each request goes to" options=${POLICIES} ...${field('policy')} />`,
     action: 'Change balancing',
-    step: ({ policy }) => ({ document, body: { balance: policy === 'own' ? null : policy }, comment: `Balancing of ${application}: ${policy}` }),
+    step: ({ policy }) => ({
+      document,
+      body: { balance: policy === 'own' ? null : policy },
+      comment: `Balancing of ${application}: ${policy}`,
+    }),
   });
 });
 
@@ -108,16 +137,27 @@ export function startMaintenance(application) {
       <${Select} label="Ends" options=${[['30', 'in 30 minutes'], ['120', 'in 2 hours'], ['never', 'when somebody ends it']]} ...${field('minutes')} />`,
     action: 'Start maintenance',
     step: ({ message, minutes }) => ({
-      document: `applications/${application}`, comment: `Maintenance of ${application}`,
-      body: { maintenance: { message, until: minutes === 'never' ? null : new Date(Date.now() + minutes * 60e3).toISOString() } },
+      document: `applications/${application}`,
+      comment: `Maintenance of ${application}`,
+      body: {
+        maintenance: {
+          message,
+          until: minutes === 'never' ? null : new Date(Date.now() + minutes * 60e3).toISOString(),
+        },
+      },
     }),
   });
 }
 
 export function endMaintenance(application) {
   change({
-    title: `End the maintenance of ${application}?`, action: 'End maintenance',
-    step: () => ({ document: `applications/${application}`, body: { maintenance: null }, comment: `End maintenance of ${application}` }),
+    title: `End the maintenance of ${application}?`,
+    action: 'End maintenance',
+    step: () => ({
+      document: `applications/${application}`,
+      body: { maintenance: null },
+      comment: `End maintenance of ${application}`,
+    }),
   });
 }
 
@@ -130,10 +170,18 @@ export const DECISIONS = {
 };
 
 export function decideVersion(application, version, decision) {
-  const [action, text] = DECISIONS[decision], comment = `${action} ${version || 'the one without a version'} of ${application}`;
+  const [action, text] = DECISIONS[decision];
+  const comment = `${action} ${version || 'the one without a version'} of ${application}`;
   change({
-    title: `${comment}?`, text, action,
-    step: () => ({ method: 'POST', path: `${applicationPath(application)}/${decision}`, query: { version: [version] }, comment }),
+    title: `${comment}?`,
+    text,
+    action,
+    step: () => ({
+      method: 'POST',
+      path: `${applicationPath(application)}/${decision}`,
+      query: { version: [version] },
+      comment,
+    }),
   });
 }
 
@@ -141,8 +189,10 @@ export function decideVersion(application, version, decision) {
 export function renew({ name, problem, 'not-after': end }) {
   ask({
     title: `${end ? 'Renew' : 'Order'} the certificate of ${name} now?`,
-    text: problem || !end ? 'The load balancer also retries automatically.'
-      : 'The load balancer renews it automatically before it expires. The old certificate stays in use until the new one is issued.',
+    text:
+      problem || !end
+        ? 'The load balancer also retries automatically.'
+        : 'The load balancer renews it automatically before it expires. The old certificate stays in use until the new one is issued.',
     action: end ? 'Renew now' : 'Order now',
     act: async () => (await send('POST', `certificates/${encodeURIComponent(name)}/renew`)).message,
   });
@@ -151,7 +201,10 @@ export function renew({ name, problem, 'not-after': end }) {
 /** @param text what follows from it */
 export function revoke({ id, name }, text) {
   ask({
-    title: `Revoke ${name || id}?`, text: `${text} You cannot undo this.`, action: 'Revoke', danger: true,
+    title: `Revoke ${name || id}?`,
+    text: `${text} You cannot undo this.`,
+    action: 'Revoke',
+    danger: true,
     act: async () => {
       const answer = await send('POST', 'revocations', { name: id || name });
       return `Revoked ${answer.revoked}${answer.rotated ? ' and changed the secret of the cluster' : ''}: ${answer.message}`;

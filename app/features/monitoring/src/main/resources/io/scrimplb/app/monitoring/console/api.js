@@ -28,17 +28,24 @@ export function forgetToken() {
 
 /** A path with the parameters that have a value. */
 export function withQuery(path, parameters) {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value != null && value !== '' && value !== false));
+  const query = new URLSearchParams(
+    Object.entries(parameters).filter(([, value]) => value != null && value !== '' && value !== false),
+  );
   return `${query}` ? `${path}?${query}` : path;
 }
 
 async function request(method, path, body, revision) {
   const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
-  const headers = { ...token && { Authorization: `Bearer ${token}` }, ...revision && { 'If-Match': revision } };
-  let response, text;
+  const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(revision && { 'If-Match': revision }) };
+  let response;
+  let text;
   try {
     response = await fetch(API + path, {
-      method, headers, cache: 'no-store', body: body && JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT),
+      method,
+      headers,
+      cache: 'no-store',
+      body: body && JSON.stringify(body),
+      signal: AbortSignal.timeout(TIMEOUT),
     });
     text = (await response.text()).trim();
   } catch {
@@ -60,12 +67,14 @@ export const send = async (method, path, body, revision) => (await request(metho
 export const read = path => send('GET', path);
 
 /** The same, with null for what does not exist. */
-export const find = path => read(path).catch(error => error.status === 404 ? null : Promise.reject(error));
+export const find = path => read(path).catch(error => (error.status === 404 ? null : Promise.reject(error)));
 
 export const applicationPath = name => `applications/${encodeURIComponent(name)}`;
 
 export const documentPath = name => `config/${name.split('/').map(encodeURIComponent).join('/')}`;
 
 /** A document of the shared configuration with its revision. It has no content if it does not exist. */
-export const readDocument = name => request('GET', documentPath(name))
-  .catch(error => error.status === 404 ? { revision: '"none"' } : Promise.reject(error));
+export const readDocument = name =>
+  request('GET', documentPath(name)).catch(error =>
+    error.status === 404 ? { revision: '"none"' } : Promise.reject(error),
+  );

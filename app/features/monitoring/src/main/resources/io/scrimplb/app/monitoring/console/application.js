@@ -3,39 +3,85 @@ import * as actions from './actions.js';
 import { applicationPath, withQuery } from './api.js';
 import { TrafficCard, UsageCard } from './charts.js';
 import { RecentEvents } from './events.js';
-import { ago, availability, capital, count, date, duration, list, moment, percent, plural, sentence } from './format.js';
+import {
+  ago,
+  availability,
+  capital,
+  count,
+  date,
+  duration,
+  list,
+  moment,
+  percent,
+  plural,
+  sentence,
+} from './format.js';
 import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
 import { RequestList } from './requests.js';
-import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
+import {
+  applicationLink,
+  Card,
+  html,
+  lines,
+  Mark,
+  named,
+  Page,
+  Pending,
+  pace,
+  Shared,
+  Table,
+  useCanChange,
+  useContext,
+  useResource,
+} from './ui.js';
 
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
 
 /** The mark of an endpoint, and its state in words. */
 function endpointState(endpoint, { protocol, problems = [] }) {
-  const { state, why, 'in-flight': inFlight } = endpoint, since = endpoint.since ? ` since ${moment(endpoint.since)}` : '';
-  if (isOut(endpoint)) return ['paused', `${capital(state)}${since}: ${inFlight ? `${inFlight} in flight` : 'nothing in flight, safe to stop'}`];
+  const { state, why, 'in-flight': inFlight } = endpoint;
+  const since = endpoint.since ? ` since ${moment(endpoint.since)}` : '';
+  if (isOut(endpoint))
+    return [
+      'paused',
+      `${capital(state)}${since}: ${inFlight ? `${inFlight} in flight` : 'nothing in flight, safe to stop'}`,
+    ];
   const blamed = problems.find(problem => problem.endpoint === endpoint.address);
-  return {
-    // Nothing can ask a UDP port whether it works.
-    fit: blamed ? [blamed.severity, 'In use, but has a problem'] : ['ok', protocol === 'udp' ? 'In use; no known problem' : 'Ready'],
-    sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
-    held: ['waiting', `Held${since}: its requests wait for a restart`],
-    waiting: ['paused', `Out of use${since}: another version serves`],
-    leaving: ['paused', 'Its machine is shutting down'],
-    unchecked: ['waiting', 'Waiting for its first health check'],
-  }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
+  return (
+    {
+      // Nothing can ask a UDP port whether it works.
+      fit: blamed
+        ? [blamed.severity, 'In use, but has a problem']
+        : ['ok', protocol === 'udp' ? 'In use; no known problem' : 'Ready'],
+      sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
+      held: ['waiting', `Held${since}: its requests wait for a restart`],
+      waiting: ['paused', `Out of use${since}: another version serves`],
+      leaving: ['paused', 'Its machine is shutting down'],
+      unchecked: ['waiting', 'Waiting for its first health check'],
+    }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`]
+  );
 }
 
 function load(endpoint, unit) {
-  const { 'requests-per-second': requests, 'errors-per-second': errors, 'p95-seconds': latency, 'in-flight': inFlight } = endpoint;
+  const {
+    'requests-per-second': requests,
+    'errors-per-second': errors,
+    'p95-seconds': latency,
+    'in-flight': inFlight,
+  } = endpoint;
   if (!requests) return html`<span class="dim">${inFlight ? `${count(inFlight)} in flight` : 'Idle'}</span>`;
-  return lines(html`${requests < 10 ? requests.toFixed(1) : count(requests)} ${unit}s per second${errors > 0
-    && html`, <span class="error">${percent(Math.min(1, errors / requests))} fail</span>`}`, latency != null && `95 % within ${duration(latency)}`);
+  return lines(
+    html`${requests < 10 ? requests.toFixed(1) : count(requests)} ${unit}s per second${
+      errors > 0 && html`, <span class="error">${percent(Math.min(1, errors / requests))} fail</span>`
+    }`,
+    latency != null && `95 % within ${duration(latency)}`,
+  );
 }
 
 function Endpoints({ application }) {
   const { name, endpoints } = application;
-  const canChange = useCanChange(), several = endpoints.length > 1;
+  const canChange = useCanChange();
+  const several = endpoints.length > 1;
   const buttons = one => html`
     ${several && html`<button type="button" aria-label="Weight of ${one.label}" onClick=${() => actions.weigh(name, one)}>Weight…</button>`}
     <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.label}" onClick=${() => (isOut(one) ? actions.enable : actions.drain)(name, one)}>
@@ -44,69 +90,119 @@ function Endpoints({ application }) {
   return html`
     <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
       <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It is not running on any machine." columns=${[
-    ['Endpoint', one => named(endpointState(one, application)[0], one.label, html`<small>${endpointState(one, application)[1]}</small>`)],
-    ['Now', one => load(one, unitOf(application))],
-    endpoints.some(one => one.version) && ['Version', one => one.version],
-    several && ['Weight', one => one.weight, 'number'],
-    canChange && ['Actions', buttons, 'actions'],
-  ]} />
+        [
+          'Endpoint',
+          one =>
+            named(
+              endpointState(one, application)[0],
+              one.label,
+              html`<small>${endpointState(one, application)[1]}</small>`,
+            ),
+        ],
+        ['Now', one => load(one, unitOf(application))],
+        endpoints.some(one => one.version) && ['Version', one => one.version],
+        several && ['Weight', one => one.weight, 'number'],
+        canChange && ['Actions', buttons, 'actions'],
+      ]} />
     <//>`;
 }
 
 /** What can be decided about a version. */
 function decisions(version, all) {
   if (version.state === 'rolled-back' || version.state === 'replaced') return ['promote', 'resume'];
-  if (version.current) return all.some(other => other !== version && other.state !== 'rolled-back' && other.state !== 'waiting') ? ['roll-back'] : [];
+  if (version.current)
+    return all.some(other => other !== version && other.state !== 'rolled-back' && other.state !== 'waiting')
+      ? ['roll-back']
+      : [];
   return ['promote', version.held ? 'resume' : 'hold', 'roll-back'];
 }
 
 function Versions({ application: { name, versions = [] } }) {
-  const canChange = useCanChange(), text = one => one.version || '(no version)';
+  const canChange = useCanChange();
+  const text = one => one.version || '(no version)';
   if (versions.length < 2 && versions.every(one => one.state === 'serving')) return null;
-  const buttons = one => decisions(one, versions).map(decision => html`
+  const buttons = one =>
+    decisions(one, versions).map(
+      decision => html`
     <button type="button" aria-label="${actions.DECISIONS[decision][0]} ${text(one)}" onClick=${() => actions.decideVersion(name, one.version, decision)}>
       ${actions.DECISIONS[decision][0]}…
-    </button>`);
+    </button>`,
+    );
   return html`
     <${Card} id="versions" title="Versions">
       <${Table} rows=${versions} rowKey=${text} columns=${[
-    ['Version', one => lines(html`<strong>${text(one)}</strong>`, plural(one.endpoints, 'endpoint'))],
-    ['State', one => `It ${one.why}${one.progress ? `; ${one.progress}` : ''}.`],
-    canChange && ['Actions', buttons, 'actions'],
-  ]} />
+        ['Version', one => lines(html`<strong>${text(one)}</strong>`, plural(one.endpoints, 'endpoint'))],
+        ['State', one => `It ${one.why}${one.progress ? `; ${one.progress}` : ''}.`],
+        canChange && ['Actions', buttons, 'actions'],
+      ]} />
     <//>`;
 }
 
 function Certificate({ domain }) {
-  const { site } = useContext(Shared), wildcard = domain.replace(/^[^.]+/, '*');
-  const { data } = useResource(withQuery('certificates', { filter: domain.replace(/^[^.]+\./, ''), limit: 1000 }), 30000, site.changed);
-  const found = data?.certificates.find(one => one.hosts.includes(domain)) ?? data?.certificates.find(one => one.hosts.includes(wildcard));
+  const { site } = useContext(Shared);
+  const wildcard = domain.replace(/^[^.]+/, '*');
+  const { data } = useResource(
+    withQuery('certificates', { filter: domain.replace(/^[^.]+\./, ''), limit: 1000 }),
+    30000,
+    site.changed,
+  );
+  const found =
+    data?.certificates.find(one => one.hosts.includes(domain)) ??
+    data?.certificates.find(one => one.hosts.includes(wildcard));
   if (!data) return null;
-  const state = !found ? 'has no certificate' : found['not-after'] ? `has a certificate valid until ${date(found['not-after'])}` : 'is waiting for its certificate';
+  const state = !found
+    ? 'has no certificate'
+    : found['not-after']
+      ? `has a certificate valid until ${date(found['not-after'])}`
+      : 'is waiting for its certificate';
   return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
 }
 
 /** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
 function Settings({ application }) {
-  const { site } = useContext(Shared), { name, domains = [] } = application;
-  const places = useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.['defined-in'] ?? [];
-  const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(one => one.value !== null) ?? [];
+  const { site } = useContext(Shared);
+  const { name, domains = [] } = application;
+  const places =
+    useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.[
+      'defined-in'
+    ] ?? [];
+  const values =
+    useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(
+      one => one.value !== null,
+    ) ?? [];
   // The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
-  const shownKeys = new Map(application.endpoints.flatMap(({ address, label }) =>
-    ['state', 'weight'].map(setting => [`endpoints.${address}.${setting}`, `endpoints.${label || address}.${setting}`])));
-  const table = rows => html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
-    ['Setting', one => lines(shownKeys.get(one.key) ?? one.key, one.origin)], ['Value', one => one.value]]} />`;
+  const shownKeys = new Map(
+    application.endpoints.flatMap(({ address, label }) =>
+      ['state', 'weight'].map(setting => [
+        `endpoints.${address}.${setting}`,
+        `endpoints.${label || address}.${setting}`,
+      ]),
+    ),
+  );
+  const table = rows =>
+    html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
+      ['Setting', one => lines(shownKeys.get(one.key) ?? one.key, one.origin)],
+      ['Value', one => one.value],
+    ]} />`;
   return html`
     <${Card} id="settings" title="Settings">
       ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}
-      ${site.https !== 'off' && isHttp(application) && domains.filter(one => one !== '*').slice(0, 3).map(domain => html`<${Certificate} domain=${domain} />`)}
+      ${
+        site.https !== 'off' &&
+        isHttp(application) &&
+        domains
+          .filter(one => one !== '*')
+          .slice(0, 3)
+          .map(domain => html`<${Certificate} domain=${domain} />`)
+      }
       ${table(values.filter(one => one.origin !== 'default'))}
       <details><summary>Defaults</summary>${table(values.filter(one => one.origin === 'default'))}</details>
     <//>`;
 }
 
 function Summary({ application }) {
-  const { name, maintenance, problems = [], redirect, 'last-request': last } = application, { mark, note } = stateOf(application);
+  const { name, maintenance, problems = [], redirect, 'last-request': last } = application;
+  const { mark, note } = stateOf(application);
   return html`
     <section class="card hero ${mark}" aria-label="State">
       <div class="named">
@@ -118,21 +214,29 @@ function Summary({ application }) {
           ${maintenance?.message && html`<p>Clients read: “${maintenance.message}”</p>`}
           ${redirect && html`<p>Redirects to ${redirect}</p>`}
           <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last ${unitOf(application)} ${ago(last)}` : `No ${unitOf(application)} yet`}</span></div>
-          ${useCanChange() && html`
+          ${
+            useCanChange() &&
+            html`
             <div class="buttons">
               <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
               <button type="button" onClick=${() => (maintenance ? actions.endMaintenance : actions.startMaintenance)(name)}>
                 ${maintenance ? 'End maintenance…' : 'Maintenance…'}
               </button>
-            </div>`}
+            </div>`
+          }
         </div>
       </div>
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
     </section>`;
 }
 
-export function ApplicationPage({ route: { parts: [, name] } }) {
-  const { site, span } = useContext(Shared), resource = useResource(withQuery(applicationPath(name), { span }), pace(site));
+export function ApplicationPage({
+  route: {
+    parts: [, name],
+  },
+}) {
+  const { site, span } = useContext(Shared);
+  const resource = useResource(withQuery(applicationPath(name), { span }), pace(site));
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
@@ -141,7 +245,8 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
       <//>`;
   }
   if (!application) return html`<${Pending} of=${resource} />`;
-  const { total = {} } = application, listsRequests = isHttp(application) && application['last-request'];
+  const { total = {} } = application;
+  const listsRequests = isHttp(application) && application['last-request'];
   const usage = html`<${UsageCard} application=${name} />`;
   return html`
     <div class="columns state">
@@ -154,10 +259,13 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
     <div class="columns">
       <div>
         <${TrafficCard} application=${name} unit=${unitOf(application)} />
-        ${listsRequests && html`
+        ${
+          listsRequests &&
+          html`
           <${Card} id="requests" title="Last requests" tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
             <${RequestList} query=${{ application: name }} most=${8} brief />
-          <//>`}
+          <//>`
+        }
         ${!listsRequests && usage}
       </div>
       <div><${Settings} application=${application} />${listsRequests && usage}<${RecentEvents} application=${name} /></div>

@@ -16,16 +16,27 @@ export async function save(steps, comment) {
   } finally {
     refresh();
   }
-  const { message } = answers.at(-1), { document } = steps[0];
-  notify(message ? `${comment}: ${message}` : `${comment}: done`,
-    steps.length === 1 && document ? () => undo(document, comment, answers[0].revision) : null);
+  const { message } = answers.at(-1);
+  const { document } = steps[0];
+  notify(
+    message ? `${comment}: ${message}` : `${comment}: done`,
+    steps.length === 1 && document ? () => undo(document, comment, answers[0].revision) : null,
+  );
 }
 
 /** Asks whether to take back a revision of a document. That fails if the document has a newer one. */
 export function undo(document, what, revision) {
   change({
-    title: 'Undo this change?', text: what, action: 'Undo',
-    step: () => ({ document, method: 'POST', path: `${documentPath(document)}/revert`, revision: `"${revision}"`, comment: `Undo: ${what}` }),
+    title: 'Undo this change?',
+    text: what,
+    action: 'Undo',
+    step: () => ({
+      document,
+      method: 'POST',
+      path: `${documentPath(document)}/revert`,
+      revision: `"${revision}"`,
+      comment: `Undo: ${what}`,
+    }),
   });
 }
 
@@ -39,26 +50,30 @@ export function undo(document, what, revision) {
  */
 export function change({ step, onDone, ...form }) {
   // The revision is read when the dialog opens, so that a change made by somebody else in the meantime is not overwritten.
-  const { document } = step(form.initial ?? {}), readRevision = async () => document && (await readDocument(document)).revision;
-  const open = revision => ask({
-    ...form,
-    async act(values) {
-      const wanted = { revision, ...step(values) };
-      try {
-        await save([wanted], wanted.comment);
-      } catch (error) {
-        if (error.status !== 412) throw error;
-        revision = await readRevision();
-        throw new Error(`${error.message}. Review that change before you continue`);
-      }
-      onDone?.();
-    },
-  });
+  const { document } = step(form.initial ?? {});
+  const readRevision = async () => document && (await readDocument(document)).revision;
+  const open = revision =>
+    ask({
+      ...form,
+      async act(values) {
+        const wanted = { revision, ...step(values) };
+        try {
+          await save([wanted], wanted.comment);
+        } catch (error) {
+          if (error.status !== 412) throw error;
+          revision = await readRevision();
+          throw new Error(`${error.message}. Review that change before you continue`);
+        }
+        onDone?.();
+      },
+    });
   readRevision().then(open, error => notify(error.message));
 }
 
 function AskForm({ text, initial = {}, fields, action, danger, act, close }) {
-  const [values, field] = useFields(initial), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
+  const [values, field] = useFields(initial);
+  const [failure, setFailure] = useState(null);
+  const [busy, setBusy] = useState(false);
   async function submit(event) {
     event.preventDefault();
     setBusy(true);

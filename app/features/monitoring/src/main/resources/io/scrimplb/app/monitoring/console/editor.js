@@ -5,25 +5,70 @@ import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { applicationOf, Problems, Routes } from './overview.js';
 import {
-  acmeStep, BLANK, documentFields, fileFields, flagOf, hasChecks, isDocument, routeOf, settingFields, settingsOf, speaksHttp,
-  takesWholePort, Terms,
+  acmeStep,
+  BLANK,
+  documentFields,
+  fileFields,
+  flagOf,
+  hasChecks,
+  isDocument,
+  routeOf,
+  settingFields,
+  settingsOf,
+  speaksHttp,
+  Terms,
+  takesWholePort,
 } from './settings.js';
 import {
-  applicationLink, Card, Check, Copyable, Failure, Field, html, Page, Pending, Select, Shared, Switch, useCanChange, useContext, useEffect,
-  useFields, useRef, useResource, useState,
+  applicationLink,
+  Card,
+  Check,
+  Copyable,
+  Failure,
+  Field,
+  html,
+  Page,
+  Pending,
+  Select,
+  Shared,
+  Switch,
+  useCanChange,
+  useContext,
+  useEffect,
+  useFields,
+  useRef,
+  useResource,
+  useState,
 } from './ui.js';
 
 const TYPING = 350; // ms without a key before a password is hashed
 
-const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS passthrough'], ['udp', 'UDP']];
-const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
-  .map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]));
+const PROTOCOLS = [
+  ['http', 'HTTP'],
+  ['https', 'HTTPS'],
+  ['h2c', 'gRPC or HTTP/2 (h2c)'],
+  ['tcp', 'Raw TCP'],
+  ['tls', 'TLS passthrough'],
+  ['udp', 'UDP'],
+];
+const HEADER_KINDS = ['response', 'request'].flatMap(message =>
+  [
+    ['set', 'Set in'],
+    ['add', 'Add to'],
+    ['remove', 'Remove from'],
+  ].map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]),
+);
 
 /** Whether a public authority would issue a certificate for a domain by its usual checks. */
-const isPublic = domain => /^[^*]+\.[a-z][\w-]+$/i.test(domain) && !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
+const isPublic = domain =>
+  /^[^*]+\.[a-z][\w-]+$/i.test(domain) &&
+  !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
 
 /** The file of an application of this machine; null if it is defined in another way. */
-const readFile = name => find(`local-applications/${encodeURIComponent(name)}`).catch(error => error.status === 409 ? null : Promise.reject(error));
+const readFile = name =>
+  find(`local-applications/${encodeURIComponent(name)}`).catch(error =>
+    error.status === 409 ? null : Promise.reject(error),
+  );
 
 /** Reads what the form begins with: its values, and for an existing application the document that holds its settings. */
 async function load(name, { session }) {
@@ -31,24 +76,44 @@ async function load(name, { session }) {
   if (!name) return { machines, values: { ...BLANK, place: session.owner ? 'local' : 'address' } };
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, file] = await Promise.all([read(applicationPath(name)), readDocument(`applications/${name}`), session.owner && readFile(name)]);
+  const [application, document, file] = await Promise.all([
+    read(applicationPath(name)),
+    readDocument(`applications/${name}`),
+    session.owner && readFile(name),
+  ]);
   const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol };
   // Settings that the shared configuration already has for it are changed there.
   const inFile = Boolean(file?.keys) && !document.content?.filters && !document.content?.health;
-  return { machines, application, document, file, inFile, values: { ...BLANK, name, ...settingFields(inFile ? file.keys : document.content), ...route } };
+  return {
+    machines,
+    application,
+    document,
+    file,
+    inFile,
+    values: { ...BLANK, name, ...settingFields(inFile ? file.keys : document.content), ...route },
+  };
 }
 
 /** What is still missing, in words; nothing if the form is complete. */
 function missing(values, start, wantsHttps) {
   const needs = [
     !values.name && 'a name',
-    values.place === 'redirect' ? !values.location.trim() && 'the redirect target'
-      : values.place !== 'elsewhere' && !values.target.trim() && start.file?.keys?.filters === undefined && (values.place === 'address' ? 'its address' : 'its port'),
+    values.place === 'redirect'
+      ? !values.location.trim() && 'the redirect target'
+      : values.place !== 'elsewhere' &&
+        !values.target.trim() &&
+        start.file?.keys?.filters === undefined &&
+        (values.place === 'address' ? 'its address' : 'its port'),
     takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
-    speaksHttp(values) && values.login === 'password' && values.users.some(user => !user.name || !(user.password || user.hash)) && 'user and password',
+    speaksHttp(values) &&
+      values.login === 'password' &&
+      values.users.some(user => !user.name || !(user.password || user.hash)) &&
+      'user and password',
     speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
-    speaksHttp(values) && values.headers.some(row => row.name && !row.value && !row.kind.endsWith('remove')) && 'the value of the header',
+    speaksHttp(values) &&
+      values.headers.some(row => row.name && !row.value && !row.kind.endsWith('remove')) &&
+      'the value of the header',
   ].filter(Boolean);
   return needs.length ? `Fill in ${list(needs)}.` : null;
 }
@@ -61,13 +126,27 @@ function fileStep(values, start, hashOf) {
   if (!start.file) return step({ application: flagOf(values), settings: settingsOf(values, {}, hashOf) });
   const keysOf = fields => {
     const { domains, paths, protocol, 'listen-port': port } = routeOf(fields);
-    return { domains, paths, protocol, 'listen-port': port, ...start.inFile && settingsOf(fields, start.file.keys, hashOf) };
+    return {
+      domains,
+      paths,
+      protocol,
+      'listen-port': port,
+      ...(start.inFile && settingsOf(fields, start.file.keys, hashOf)),
+    };
   };
-  const before = keysOf(start.values), target = values.target === start.values.target ? '' : values.target.trim();
-  const changed = Object.entries(keysOf(values)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]));
-  return (target || changed.length > 0) && step({
-    application: `${values.name}=${target}`, settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])), revision: start.file.revision,
-  });
+  const before = keysOf(start.values);
+  const target = values.target === start.values.target ? '' : values.target.trim();
+  const changed = Object.entries(keysOf(values)).filter(
+    ([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]),
+  );
+  return (
+    (target || changed.length > 0) &&
+    step({
+      application: `${values.name}=${target}`,
+      settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])),
+      revision: start.file.revision,
+    })
+  );
 }
 
 /** Adds the passwords of the form to hashes, a map from password to hash. */
@@ -82,40 +161,60 @@ async function hashPasswords({ login, users }, hashes) {
 
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
-  const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
-  if (!start.document && await find(applicationPath(name))) throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
+  const { name, place } = values;
+  const kind = isDocument(values) ? 'static-backends' : 'applications';
+  if (!start.document && (await find(applicationPath(name))))
+    throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
   await hashPasswords(values, hashes);
-  const { content: before = {}, revision } = start.document ?? await readDocument(`${kind}/${name}`);
-  const hashOf = password => hashes.get(password), inFile = place === 'local' && (start.inFile ?? true);
-  const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, hashOf) };
+  const { content: before = {}, revision } = start.document ?? (await readDocument(`${kind}/${name}`));
+  const hashOf = password => hashes.get(password);
+  const inFile = place === 'local' && (start.inFile ?? true);
+  const body = { ...before, ...(isDocument(values) && routeOf(values)), ...settingsOf(values, before, hashOf) };
   return [
-    !inFile && JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
+    !inFile &&
+      JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
     wantsHttps && acmeStep(values.email),
     place === 'local' && fileStep(values, start, hashOf),
   ].filter(Boolean);
 }
 
 function Place({ values, field, machines }) {
-  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
+  const shared = useContext(Shared);
+  const backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
-    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.name).join(', ')],
+    backends.length > 0 && [
+      'machine',
+      'A joined machine',
+      backends
+        .slice(0, 3)
+        .map(one => one.name)
+        .join(', '),
+    ],
     ['address', 'An address', 'Any host and port'],
     ['redirect', 'A redirect', 'To another address'],
   ].filter(Boolean);
   return html`
-    <fieldset class="places"><legend>Where do requests go?</legend>${places.map(([place, text, more]) => html`
+    <fieldset class="places"><legend>Where do requests go?</legend>${places.map(
+      ([place, text, more]) => html`
       <label><input type="radio" name="place" value=${place} checked=${place === values.place} onChange=${() => field('place').onChange(place)} />
-        <span><strong>${text}</strong><small>${more}</small></span></label>`)}
+        <span><strong>${text}</strong><small>${more}</small></span></label>`,
+    )}
     </fieldset>
-    ${!shared.site.secured && !shared.session.owner && html`
-      <p class="dim">This load balancer has no secret, so nobody can log in. For a port on this machine, enter an address such as 127.0.0.1:3000.</p>`}
+    ${
+      !shared.site.secured &&
+      !shared.session.owner &&
+      html`
+      <p class="dim">This load balancer has no secret, so nobody can log in. For a port on this machine, enter an address such as 127.0.0.1:3000.</p>`
+    }
     ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port on this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
 function Route({ values, field, isNew }) {
-  const { place, protocol } = values, redirect = place === 'redirect', raw = takesWholePort(values);
+  const { place, protocol } = values;
+  const redirect = place === 'redirect';
+  const raw = takesWholePort(values);
   const [isUnusual] = useState(protocol !== 'http' || values.listenPort !== '');
   return html`
     <div class="row">
@@ -124,34 +223,45 @@ function Route({ values, field, isNew }) {
       ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="The port that your application listens on." required ...${field('target')} />`}
     </div>
     <div class="row">
-      ${!raw && html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
-        hint="Leave empty to match any domain." ...${field('domains')} />`}
+      ${
+        !raw &&
+        html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
+        hint="Leave empty to match any domain." ...${field('domains')} />`
+      }
       ${speaksHttp(values) && html`<${Field} label="Path (optional)" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`}
     </div>
-    ${redirect ? html`
+    ${
+      redirect
+        ? html`
       <${Field} label="Leads to" placeholder="https://example.com" required ...${field('location')} />
       <${Check} ...${field('keepPath')}>Keep path and query<//>
-      <${Check} ...${field('permanent')}>Permanent: browsers remember it<//>` : html`
+      <${Check} ...${field('permanent')}>Permanent: browsers remember it<//>`
+        : html`
       <details open=${isUnusual}>
         <summary>Protocol and public port</summary>
         <div class="row">
           <${Select} label="The application speaks" options=${PROTOCOLS} ...${field('protocol')} />
           <${Field} label="Public port" type="number" min="1" max="65535" placeholder=${raw ? '8500' : 'default'} ...${field('listenPort')} />
         </div>
-      </details>`}`;
+      </details>`
+    }`;
 }
 
 /** A list of rows that can be added and removed. fields makes those of one row, from a function as that of useFields. */
 function Rows({ name, value: rows, onChange, blank, least = 0, fields }) {
   const field = i => key => ({
-    name: `${name}-${key}`, value: rows[i][key], onChange: value => onChange(rows.map((row, k) => k === i ? { ...row, [key]: value } : row)),
+    name: `${name}-${key}`,
+    value: rows[i][key],
+    onChange: value => onChange(rows.map((row, k) => (k === i ? { ...row, [key]: value } : row))),
   });
   return html`
-    ${rows.map((row, i) => html`
+    ${rows.map(
+      (row, i) => html`
       <div class="row entry">
         ${fields(field(i), row)}
         ${rows.length > least && html`<button type="button" aria-label="Remove the ${name} ${row.name}" onClick=${() => onChange(rows.filter(one => one !== row))}>Remove</button>`}
-      </div>`)}
+      </div>`,
+    )}
     <button type="button" class="link" onClick=${() => onChange([...rows, blank])}>Add a ${name}</button>`;
 }
 
@@ -160,25 +270,40 @@ function Access({ values, field, inherited }) {
   return html`
     <fieldset><legend>Who may use it?</legend>
       ${inherited.length > 0 && html`<p class="dim">It also remains protected by other settings: ${list(inherited)}.</p>`}
-      ${speaksHttp(values) && html`
+      ${
+        speaksHttp(values) &&
+        html`
         <${Switch} ...${field('login')} options=${[['none', 'No login'], ['password', 'Password'], ['service', 'Single sign-on']]} />
-        ${values.login === 'password' && html`
-          <${Rows} ...${field('users')} name="user" blank=${{ name: '', password: '' }} least=${1} fields=${(part, user) => html`
+        ${
+          values.login === 'password' &&
+          html`
+          <${Rows} ...${field('users')} name="user" blank=${{ name: '', password: '' }} least=${1} fields=${(
+            part,
+            user,
+          ) => html`
             <${Field} label="User" required ...${part('name')} />
-            <${Field} label="Password" type="password" autocomplete="new-password" required=${!user.hash} placeholder=${user.hash && 'unchanged'} ...${part('password')} />`} />`}
-        ${values.login === 'service' && html`
+            <${Field} label="Password" type="password" autocomplete="new-password" required=${!user.hash} placeholder=${user.hash && 'unchanged'} ...${part('password')} />`} />`
+        }
+        ${
+          values.login === 'service' &&
+          html`
           <${Field} label="Login" placeholder="sso" hint="The name of a login defined in the load balancer configuration." required ...${field('service')} />
           <div class="row">
             <${Field} label="Email addresses (optional)" placeholder="anna@example.com, @example.org" ...${field('emails')} />
             <${Field} label="Groups (optional)" placeholder="staff" ...${field('groups')} />
-          </div>`}`}
+          </div>`
+        }`
+      }
       <${Field} label="Only from these networks (optional)" placeholder="203.0.113.0/24, private" ...${field('allow')} />
     </fieldset>`;
 }
 
 const Headers = ({ field }) => html`
   <fieldset><legend>Headers</legend>
-    <${Rows} ...${field('headers')} name="header" blank=${{ kind: 'response set', name: '', value: '' }} fields=${(part, row) => html`
+    <${Rows} ...${field('headers')} name="header" blank=${{ kind: 'response set', name: '', value: '' }} fields=${(
+      part,
+      row,
+    ) => html`
       <${Select} label="Change" options=${HEADER_KINDS} ...${part('kind')} />
       <${Field} label="Header" placeholder="X-Frame-Options" ...${part('name')} />
       ${!row.kind.endsWith('remove') && html`<${Field} label="Value" placeholder="such as DENY" ...${part('value')} />`}`} />
@@ -187,33 +312,53 @@ const Headers = ({ field }) => html`
 const Health = ({ values, field }) => html`
   <fieldset><legend>Health check</legend>
     <${Check} ...${field('check')}>Check it regularly, and send no requests while it fails<//>
-    ${values.check && html`
+    ${
+      values.check &&
+      html`
       <div class="row">
         ${speaksHttp(values) && html`<${Field} label="Path to request" placeholder="/healthz" hint="Leave empty to test only the connection." ...${field('checkPath')} />`}
         <${Field} label="Every" placeholder="5s" ...${field('checkInterval')} />
-      </div>`}
+      </div>`
+    }
   </fieldset>`;
 
 /** Only an owner's removal reopens the routes of a protected application. */
 function remove({ name, place }, { owner }) {
   change({
-    title: `Remove ${name}?`, text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`, action: `Remove ${name}`, danger: true,
+    title: `Remove ${name}?`,
+    text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`,
+    action: `Remove ${name}`,
+    danger: true,
     step: () => ({
-      method: 'DELETE', comment: `Remove ${name}`,
-      ...owner ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
+      method: 'DELETE',
+      comment: `Remove ${name}`,
+      ...(owner ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` }),
     }),
-    onDone: () => { location.hash = '#/'; },
+    onDone: () => {
+      location.hash = '#/';
+    },
   });
 }
 
 function Form({ start, onCommand }) {
-  const { site, session } = useContext(Shared), isNew = !start.document, hashes = useRef(new Map()).current;
-  const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
-  const { name, place } = values, remote = isRemote(values);
-  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
-  const lack = missing(values, start, wantsHttps), ready = !lack && !busy, [, setHashCount] = useState(0);
+  const { site, session } = useContext(Shared);
+  const isNew = !start.document;
+  const hashes = useRef(new Map()).current;
+  const [values, field] = useFields(start.values);
+  const [failure, setFailure] = useState(null);
+  const [busy, setBusy] = useState(false);
+  const { name, place } = values;
+  const remote = isRemote(values);
+  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic);
+  const wantsHttps = offersHttps && values.https;
+  const lack = missing(values, start, wantsHttps);
+  const ready = !lack && !busy;
+  const [, setHashCount] = useState(0);
   useEffect(() => {
-    const timer = setTimeout(() => hashPasswords(values, hashes).then(() => setHashCount(hashes.size), setFailure), TYPING);
+    const timer = setTimeout(
+      () => hashPasswords(values, hashes).then(() => setHashCount(hashes.size), setFailure),
+      TYPING,
+    );
     return () => clearTimeout(timer);
   }, [values.login, values.users]);
 
@@ -224,7 +369,7 @@ function Form({ start, onCommand }) {
     try {
       const steps = await plan(values, start, wantsHttps, hashes);
       // An invitation that cannot be made should leave nothing behind.
-      const invitation = place === 'new' && await send('POST', 'invitations', {});
+      const invitation = place === 'new' && (await send('POST', 'invitations', {}));
       if (steps.length) await save(steps, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
       if (remote) onCommand({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
       else location.hash = applicationLink(name);
@@ -234,25 +379,39 @@ function Form({ start, onCommand }) {
     }
   }
 
-  const before = (start.inFile ? start.file.keys : start.document?.content) ?? {}, own = { password: start.values.login === 'password', login: start.values.login === 'service', allow: start.values.allow };
+  const before = (start.inFile ? start.file.keys : start.document?.content) ?? {};
+  const own = {
+    password: start.values.login === 'password',
+    login: start.values.login === 'service',
+    allow: start.values.allow,
+  };
   const file = yaml({
-    name: name || undefined, ...isDocument(values) && before, ...routeOf(values),
+    name: name || undefined,
+    ...(isDocument(values) && before),
+    ...routeOf(values),
     ...settingsOf(values, before, password => hashes.get(password) ?? '…'),
   }).join('\n');
   return html`
     <form class="columns editor" onSubmit=${submit}>
       <div class="card">
         ${isNew && html`<${Place} values=${values} field=${field} machines=${start.machines} />`}
-        ${place === 'elsewhere' ? html`
+        ${
+          place === 'elsewhere'
+            ? html`
           <div>
             <${Routes} application=${start.application} most=${10} />
             <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings here apply on top of that definition.</p>
-          </div>` : html`<${Route} values=${values} field=${field} isNew=${isNew} />`}
-        ${offersHttps && html`
+          </div>`
+            : html`<${Route} values=${values} field=${field} isNew=${isNew} />`
+        }
+        ${
+          offersHttps &&
+          html`
           <fieldset><legend>HTTPS</legend>
             <${Check} ...${field('https')}>Get certificates automatically, for all applications<//>
             ${values.https && html`<${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`}
-          </fieldset>`}
+          </fieldset>`
+        }
         <${Access} values=${values} field=${field} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
         ${speaksHttp(values) && html`<${Headers} field=${field} />`}
         ${hasChecks(values) && html`<${Health} values=${values} field=${field} />`}
@@ -277,15 +436,24 @@ function Form({ start, onCommand }) {
 
 /** The last step for an application on another machine: the command, and what has happened since. */
 function Command({ name, invitation, flag, domain, machines: before }) {
-  const { site } = useContext(Shared), resource = useResource(applicationPath(name), 2000), application = resource.data;
-  const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
-  const problems = application ? application.problems ?? [] : site.problems.filter(problem => applicationOf(problem) === name);
+  const { site } = useContext(Shared);
+  const resource = useResource(applicationPath(name), 2000);
+  const application = resource.data;
+  const joined = useResource('machines', 2000).data?.machines.find(
+    one => one.state !== 'away' && !before.some(known => known.id === one.id),
+  );
+  const problems = application
+    ? (application.problems ?? [])
+    : site.problems.filter(problem => applicationOf(problem) === name);
   return html`
     <${Card} id="paste" title="On the machine of ${name}">
-      ${invitation ? html`
+      ${
+        invitation
+          ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
-    : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
+          : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`
+      }
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
       ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}
@@ -293,14 +461,29 @@ function Command({ name, invitation, flag, domain, machines: before }) {
     <//>`;
 }
 
-export function EditorPage({ route: { parts: [first, edited] } }) {
-  const shared = useContext(Shared), canChange = useCanChange(), name = first === 'add' ? null : edited;
-  const [start, setStart] = useState({}), [command, setCommand] = useState(null);
-  useEffect(() => { if (canChange) load(name, shared).then(setStart, error => setStart({ error })); }, []);
+export function EditorPage({
+  route: {
+    parts: [first, edited],
+  },
+}) {
+  const shared = useContext(Shared);
+  const canChange = useCanChange();
+  const name = first === 'add' ? null : edited;
+  const [start, setStart] = useState({});
+  const [command, setCommand] = useState(null);
+  useEffect(() => {
+    if (canChange) load(name, shared).then(setStart, error => setStart({ error }));
+  }, []);
   return html`
     <${Page} title=${name ? `Edit ${name}` : 'Add an application'}>
-      ${!canChange ? html`<p>A viewer cannot change anything. Log in as an operator.</p>`
-    : command ? html`<${Command} ...${command} machines=${start.machines} />`
-      : start.values ? html`<${Form} start=${start} onCommand=${setCommand} />` : html`<${Pending} of=${start} />`}
+      ${
+        !canChange
+          ? html`<p>A viewer cannot change anything. Log in as an operator.</p>`
+          : command
+            ? html`<${Command} ...${command} machines=${start.machines} />`
+            : start.values
+              ? html`<${Form} start=${start} onCommand=${setCommand} />`
+              : html`<${Pending} of=${start} />`
+      }
     <//>`;
 }

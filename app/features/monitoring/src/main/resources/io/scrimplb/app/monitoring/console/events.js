@@ -5,21 +5,33 @@ import { list, localTimes, moment } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
 const FEW = 8; // lines in a summary
-const READ = 30, ALL = 200; // events for a summary, and for their own page
+const READ = 30;
+const ALL = 200; // events for a summary, and for their own page
 const TOGETHER = 20000; // ms in which the consequences of an event are noticed
 const BEFORE = 3000; // ms; load balancers may notice a consequence before they hear of its cause
 const NAMED = 3; // objects in a line
 /** What a change by an operator or a machine that comes and goes explains. Anything else stays a line of its own. */
-const EXPLAINED = new Set(['endpoint-draining', 'endpoint-disabled', 'endpoint-fit', 'application-appeared', 'application-gone',
-  'application-recovered', 'problem-ended']);
+const EXPLAINED = new Set([
+  'endpoint-draining',
+  'endpoint-disabled',
+  'endpoint-fit',
+  'application-appeared',
+  'application-gone',
+  'application-recovered',
+  'problem-ended',
+]);
 
 /** The events of some seconds that an event explains. */
 function consequences(cause, events) {
   const near = events.filter(one => one !== cause && one.at - cause.at > -BEFORE && one.at - cause.at < TOGETHER);
-  if (cause.kind === 'application-lost') return near.filter(one => one.object === cause.object && /^(problem-began|requests-failing)$/.test(one.kind));
+  if (cause.kind === 'application-lost')
+    return near.filter(one => one.object === cause.object && /^(problem-began|requests-failing)$/.test(one.kind));
   const ofMachine = Boolean(cause.machine);
-  if (cause.kind !== 'configuration-changed' && !(ofMachine && /^member-(joined|left|recovered)$/.test(cause.kind))) return [];
-  const touched = new Set(ofMachine ? near.filter(one => one.machine === cause.machine).map(one => one.application) : [cause.application]);
+  if (cause.kind !== 'configuration-changed' && !(ofMachine && /^member-(joined|left|recovered)$/.test(cause.kind)))
+    return [];
+  const touched = new Set(
+    ofMachine ? near.filter(one => one.machine === cause.machine).map(one => one.application) : [cause.application],
+  );
   return near.filter(one => EXPLAINED.has(one.kind) && one.application && touched.has(one.application));
 }
 
@@ -30,12 +42,18 @@ const about = event => `${event.kind} ${event.message}`;
  * and the events that it explains.
  */
 export function story(all) {
-  const events = all.map(event => ({ ...event, at: Date.parse(event.time) })), explained = new Set(), lines = [];
-  const effects = new Map(events.map(event => [event, consequences(event, events).filter(one => !explained.has(one) && explained.add(one))]));
+  const events = all.map(event => ({ ...event, at: Date.parse(event.time) }));
+  const explained = new Set();
+  const lines = [];
+  const effects = new Map(
+    events.map(event => [event, consequences(event, events).filter(one => !explained.has(one) && explained.add(one))]),
+  );
   for (const event of events) {
     if (explained.has(event)) continue;
-    const same = event.kind === 'configuration-changed' ? null
-      : lines.find(line => line.event.at - event.at < TOGETHER && about(line.event) === about(event));
+    const same =
+      event.kind === 'configuration-changed'
+        ? null
+        : lines.find(line => line.event.at - event.at < TOGETHER && about(line.event) === about(event));
     if (!same) lines.push({ event, labels: [event.label], effects: effects.get(event) });
     else if (!same.labels.includes(event.label)) same.labels.push(event.label);
   }
@@ -46,32 +64,51 @@ const ENDS = { 'requests-recovered': 'requests-failing', 'application-recovered'
 
 /** The newest lines, and those of the last hours that tell since when something is still wrong. */
 export function summary(events) {
-  const lines = story(events), ended = new Set();
-  const lasting = new Set(events.filter(({ kind, object }) => {
-    if (ENDS[kind]) ended.add(`${ENDS[kind]} ${object}`);
-    const first = Object.values(ENDS).includes(kind) && !ended.has(`${kind} ${object}`);
-    if (first) ended.add(`${kind} ${object}`);
-    return first;
-  }).map(({ time, object }) => `${time} ${object}`));
-  const kept = lines.slice(FEW).filter(({ event }) => lasting.has(`${event.time} ${event.object}`)).slice(0, FEW / 2);
+  const lines = story(events);
+  const ended = new Set();
+  const lasting = new Set(
+    events
+      .filter(({ kind, object }) => {
+        if (ENDS[kind]) ended.add(`${ENDS[kind]} ${object}`);
+        const first = Object.values(ENDS).includes(kind) && !ended.has(`${kind} ${object}`);
+        if (first) ended.add(`${kind} ${object}`);
+        return first;
+      })
+      .map(({ time, object }) => `${time} ${object}`),
+  );
+  const kept = lines
+    .slice(FEW)
+    .filter(({ event }) => lasting.has(`${event.time} ${event.object}`))
+    .slice(0, FEW / 2);
   return [...lines.slice(0, FEW - kept.length), ...kept];
 }
 
 /** The kinds of events whose message continues its subject without a colon, with the wording for several subjects if that differs. */
 const PREDICATES = {
-  'application-appeared': 'have appeared', 'application-gone': 'are gone', 'application-lost': 'have no usable endpoint left',
-  'application-recovered': 'have an endpoint again', 'certificate-renewed': 'were renewed', 'member-suspected': 'do not answer',
-  'member-recovered': 'answer again', 'member-joined': '', 'member-left': '', 'load-balancer-started': '', 'configuration-changed': '',
+  'application-appeared': 'have appeared',
+  'application-gone': 'are gone',
+  'application-lost': 'have no usable endpoint left',
+  'application-recovered': 'have an endpoint again',
+  'certificate-renewed': 'were renewed',
+  'member-suspected': 'do not answer',
+  'member-recovered': 'answer again',
+  'member-joined': '',
+  'member-left': '',
+  'load-balancer-started': '',
+  'configuration-changed': '',
 };
 
 /** A line in words: its subjects, and the rest. */
 export function sentence({ event, labels }) {
   const names = [...labels].sort();
-  const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
+  const named =
+    names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
   // The label of such a problem is its summary, which would otherwise read like a new failure.
   if (event.kind === 'problem-ended' && !event.application) return { named: 'Solved', rest: `: ${named}` };
-  const kind = ['certificate-renewed', 'certificate-failing'].includes(event.kind) ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
-  const rest = names.length > 1 && PREDICATES[event.kind] || localTimes(event.message);
+  const kind = ['certificate-renewed', 'certificate-failing'].includes(event.kind)
+    ? `The certificate${names.length > 1 ? 's' : ''} of `
+    : '';
+  const rest = (names.length > 1 && PREDICATES[event.kind]) || localTimes(event.message);
   return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
 }
 
@@ -82,15 +119,21 @@ function Lines({ lines, none }) {
   if (!lines.length) return html`<p class="none">${none}</p>`;
   return html`
     <ul class="events">${lines.map(line => {
-    const { event } = line, { named, rest } = sentence(line), text = named + rest;
-    return html`
+      const { event } = line;
+      const { named, rest } = sentence(line);
+      const text = named + rest;
+      return html`
       <li key=${`${event.time} ${event.kind} ${event.object}`}>
         <time class="dim" datetime=${event.time}>${moment(event.time)}</time>
         <p>${event.severity !== 'info' && html`<${Mark} state=${event.severity} />`}<strong>${named}</strong>${rest}</p>
-        ${canChange && event.undo && html`
-          <button type="button" class="link" aria-label="Undo: ${text}" onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`}
+        ${
+          canChange &&
+          event.undo &&
+          html`
+          <button type="button" class="link" aria-label="Undo: ${text}" onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`
+        }
       </li>`;
-  })}</ul>`;
+    })}</ul>`;
 }
 
 /** The events, the newest first. They are read again when the overview tells of a new one. */
@@ -109,7 +152,11 @@ export function RecentEvents({ application }) {
     <//>`;
 }
 
-export function EventsPage({ route: { query: { filter = '' } } }) {
+export function EventsPage({
+  route: {
+    query: { filter = '' },
+  },
+}) {
   const [events, resource] = useEvents(ALL);
   const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
   return html`

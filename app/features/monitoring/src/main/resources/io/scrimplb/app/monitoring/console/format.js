@@ -3,7 +3,8 @@ const formatter = options => {
   const format = new Intl.DateTimeFormat('en-GB', options);
   return time => format.format(new Date(time));
 };
-const MINUTES = { hour: '2-digit', minute: '2-digit' }, DAY = { day: 'numeric', month: 'short' };
+const MINUTES = { hour: '2-digit', minute: '2-digit' };
+const DAY = { day: 'numeric', month: 'short' };
 
 export const clock = formatter(MINUTES);
 export const exactClock = formatter({ ...MINUTES, second: '2-digit' });
@@ -12,11 +13,13 @@ export const date = formatter({ ...DAY, year: 'numeric' });
 const dayAndClock = formatter({ ...DAY, ...MINUTES });
 
 /** The time of today, or the day and the time. */
-export const moment = time => date(time) === date(Date.now()) ? clock(time) : dayAndClock(time);
+export const moment = time => (date(time) === date(Date.now()) ? clock(time) : dayAndClock(time));
 
 /** Replaces the times in a text of the API by those of the reader. */
-export const localTimes = text => text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?Z/g,
-  time => Math.abs(new Date(time) - Date.now()) > 30 * 864e5 ? date(time) : moment(time));
+export const localTimes = text =>
+  text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, time =>
+    Math.abs(new Date(time) - Date.now()) > 30 * 864e5 ? date(time) : moment(time),
+  );
 
 export function ago(time) {
   const minutes = Math.floor((Date.now() - new Date(time)) / 60e3);
@@ -25,7 +28,8 @@ export function ago(time) {
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h ago` : `${Math.floor(minutes / 1440)} days ago`;
 }
 
-const whole = new Intl.NumberFormat('en'), compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+const whole = new Intl.NumberFormat('en');
+const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 const threeDigits = value => Number(value.toPrecision(3));
 
 export const count = value => (value < 1e5 ? whole : compact).format(Math.round(value));
@@ -35,39 +39,50 @@ export const percent = share => `${Math.round(100 * share)}\u00a0%`;
 /** Never rounded up, so that 100 % is true. */
 export const availability = share => `${Math.floor(1e4 * share) / 100}\u00a0%`;
 
-export const duration = seconds => seconds < 0.9995 ? `${seconds < 0.01 ? Number((1e3 * seconds).toFixed(1)) : Math.round(1e3 * seconds)}\u00a0ms`
-  : `${threeDigits(seconds)}\u00a0s`;
+export const duration = seconds =>
+  seconds < 0.9995
+    ? `${seconds < 0.01 ? Number((1e3 * seconds).toFixed(1)) : Math.round(1e3 * seconds)}\u00a0ms`
+    : `${threeDigits(seconds)}\u00a0s`;
 
 /** In powers of 1,000, as providers bill them. */
 export function bytes(number) {
-  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'], rounded = threeDigits(Math.round(number));
+  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+  const rounded = threeDigits(Math.round(number));
   const power = Math.floor(Math.log10(Math.max(1, rounded)) / 3);
   return `${threeDigits(rounded / 1000 ** power)}\u00a0${units[power]}`;
 }
 
 export const transfer = figures => (figures['bytes-in'] ?? 0) + (figures['bytes-out'] ?? 0);
 
-export const list = names => names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+export const list = names =>
+  names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
 export const words = text => text.split(/[\s,]+/).filter(Boolean);
 
 /** A line of the API as a sentence. A name at its start keeps its case. */
-export const sentence = text => localTimes(text).replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital).replace(/([^.?!])$/, '$1.');
+export const sentence = text =>
+  localTimes(text)
+    .replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital)
+    .replace(/([^.?!])$/, '$1.');
 
 /** What a shell takes as one word. */
-export const quoted = text => /^[\w.,:@=/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+export const quoted = text => (/^[\w.,:@=/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
 const isScalar = value => typeof value !== 'object';
-const isPlain = text => /^[a-z/][\w./-]*$|^\d+(ms|s|m|h)$/i.test(text) && !/^(true|false|yes|no|on|off|null|y|n)$/i.test(text);
-const scalar = value => typeof value === 'string' && isPlain(value) ? value : JSON.stringify(value);
+const isPlain = text =>
+  /^[a-z/][\w./-]*$|^\d+(ms|s|m|h)$/i.test(text) && !/^(true|false|yes|no|on|off|null|y|n)$/i.test(text);
+const scalar = value => (typeof value === 'string' && isPlain(value) ? value : JSON.stringify(value));
 
 /** An object as lines of YAML. Keys without a value are left out. */
 export function yaml(object) {
-  return Object.entries(object).filter(([, value]) => value != null).flatMap(([name, value]) => {
-    const key = `${scalar(name)}:`;
-    if (isScalar(value)) return `${key} ${scalar(value)}`;
-    if (!Array.isArray(value)) return yaml(value).length ? [key, ...yaml(value).map(line => `  ${line}`)] : `${key} {}`;
-    if (value.every(isScalar)) return `${key} [${value.map(scalar).join(', ')}]`;
-    return [key, ...value.flatMap(entry => yaml(entry).map((line, i) => `${i ? '    ' : '  - '}${line}`))];
-  });
+  return Object.entries(object)
+    .filter(([, value]) => value != null)
+    .flatMap(([name, value]) => {
+      const key = `${scalar(name)}:`;
+      if (isScalar(value)) return `${key} ${scalar(value)}`;
+      if (!Array.isArray(value))
+        return yaml(value).length ? [key, ...yaml(value).map(line => `  ${line}`)] : `${key} {}`;
+      if (value.every(isScalar)) return `${key} [${value.map(scalar).join(', ')}]`;
+      return [key, ...value.flatMap(entry => yaml(entry).map((line, i) => `${i ? '    ' : '  - '}${line}`))];
+    });
 }

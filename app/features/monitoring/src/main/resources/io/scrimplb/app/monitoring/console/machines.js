@@ -3,29 +3,53 @@ import { drainMachine, enableMachine, revoke } from './actions.js';
 import { send } from './api.js';
 import { ago, count, moment, percent } from './format.js';
 import {
-  applicationLink, Card, Copyable, Failure, Field, html, lines, named, Page, Pending, Select, Shared, Table, useCanChange, useContext, useFields,
-  useResource, useState,
+  applicationLink,
+  Card,
+  Copyable,
+  Failure,
+  Field,
+  html,
+  lines,
+  named,
+  Page,
+  Pending,
+  Select,
+  Shared,
+  Table,
+  useCanChange,
+  useContext,
+  useFields,
+  useResource,
+  useState,
 } from './ui.js';
 
 const PATHS = { local: 'This machine', direct: 'Direct', tunnel: 'Tunnel' };
 
 const isOut = ({ service }) => service === 'draining' || service === 'disabled';
 
-export const machineMark = machine => isOut(machine) ? 'paused' : { up: 'ok', away: 'error' }[machine.state] ?? 'warning';
+export const machineMark = machine =>
+  isOut(machine) ? 'paused' : ({ up: 'ok', away: 'error' }[machine.state] ?? 'warning');
 
 /** The API lists processes. This merges a load balancer and the backend on its machine into one entry. */
 export function byMachine(all) {
-  const merged = all.map(one => one.role === 'backend' ? null : all.find(other => one.member && other['shown-with'] === one.member));
-  return all.map((one, index) => {
-    const backend = merged[index], sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
-    return backend ? {
-      ...one,
-      backend: backend.name,
-      applications: [...new Set([...one.applications ?? [], ...backend.applications ?? []])],
-      'application-count': sum('application-count'),
-      'in-flight': sum('in-flight'),
-    } : one;
-  }).filter(one => !merged.includes(one));
+  const merged = all.map(one =>
+    one.role === 'backend' ? null : all.find(other => one.member && other['shown-with'] === one.member),
+  );
+  return all
+    .map((one, index) => {
+      const backend = merged[index];
+      const sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
+      return backend
+        ? {
+            ...one,
+            backend: backend.name,
+            applications: [...new Set([...(one.applications ?? []), ...(backend.applications ?? [])])],
+            'application-count': sum('application-count'),
+            'in-flight': sum('in-flight'),
+          }
+        : one;
+    })
+    .filter(one => !merged.includes(one));
 }
 
 function stateText(machine) {
@@ -36,8 +60,11 @@ function stateText(machine) {
 
 /** Why the user cannot invite a machine; nothing if they can. */
 export function whyNoInvitation({ session, site }) {
-  if (!site.secured) return 'This load balancer has no secret, so it cannot create invitations. Start the backend with --join and the address of this load balancer.';
-  return session.owner ? null : "You are not allowed to add machines. Log in with the link from 'scrimp console', or run 'scrimp invite' on the load balancer.";
+  if (!site.secured)
+    return 'This load balancer has no secret, so it cannot create invitations. Start the backend with --join and the address of this load balancer.';
+  return session.owner
+    ? null
+    : "You are not allowed to add machines. Log in with the link from 'scrimp console', or run 'scrimp invite' on the load balancer.";
 }
 
 /** The command with which a machine joins, with what it needs. */
@@ -49,27 +76,39 @@ export const Invitation = ({ command, expires, hosts, role, warnings = [] }) => 
   <p class="dim">
     It works once, until ${moment(expires)}, so keep it secret. The machine must be able to reach ${hosts.join(' or ')}.
   </p>
-  <p class="dim">${role === 'lb'
-    ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters.'
-    : 'It needs no open port itself.'}</p>`;
+  <p class="dim">${
+    role === 'lb'
+      ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters.'
+      : 'It needs no open port itself.'
+  }</p>`;
 
 /** Something that the page waits for. */
-export const Progress = ({ done, waiting }) => html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
+export const Progress = ({ done, waiting }) =>
+  html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
 
 function AddMachine({ machines }) {
-  const [values, field] = useFields({ name: '', role: 'backend' }), [{ invitation, before, error }, setState] = useState({});
-  const refusal = whyNoInvitation(useContext(Shared)), present = machines.filter(one => one.state !== 'away');
+  const [values, field] = useFields({ name: '', role: 'backend' });
+  const [{ invitation, before, error }, setState] = useState({});
+  const refusal = whyNoInvitation(useContext(Shared));
+  const present = machines.filter(one => one.state !== 'away');
   const joined = invitation && present.find(one => !before.includes(one.id ?? one.name));
   function invite(event) {
     event.preventDefault();
-    send('POST', 'invitations', { role: values.role, ...values.name && { name: values.name } })
-      .then(made => setState({ invitation: made, before: machines.map(one => one.id ?? one.name) }), failure => setState({ error: failure }));
+    send('POST', 'invitations', { role: values.role, ...(values.name && { name: values.name }) }).then(
+      made => setState({ invitation: made, before: machines.map(one => one.id ?? one.name) }),
+      failure => setState({ error: failure }),
+    );
   }
   return html`
     <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
-      ${refusal ? html`<p>${refusal}</p>` : invitation ? html`
+      ${
+        refusal
+          ? html`<p>${refusal}</p>`
+          : invitation
+            ? html`
         <${Invitation} ...${invitation} role=${values.role} />
-        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />` : html`
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
+            : html`
         <form onSubmit=${invite}>
           <div class="row">
             <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
@@ -77,11 +116,14 @@ function AddMachine({ machines }) {
           </div>
           <${Failure} error=${error} />
           <div class="buttons"><button class="main">Show the command</button></div>
-        </form>`}
+        </form>`
+      }
     <//>`;
 }
 
-const meter = (name, share) => share != null && html`
+const meter = (name, share) =>
+  share != null &&
+  html`
   <div class="meter ${share >= 0.9 ? 'warning' : ''}"><span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span></div>`;
 
 function applicationsOf({ applications = [], 'application-count': all = 0 }) {
@@ -94,29 +136,64 @@ function applicationsOf({ applications = [], 'application-count': all = 0 }) {
 }
 
 export function MachinesPage({ route }) {
-  const { site } = useContext(Shared), canChange = useCanChange(), adding = canChange && route.parts[1] === 'add';
-  const resource = useResource('machines', adding ? 2000 : 10000, site.changed), machines = resource.data?.machines;
+  const { site } = useContext(Shared);
+  const canChange = useCanChange();
+  const adding = canChange && route.parts[1] === 'add';
+  const resource = useResource('machines', adding ? 2000 : 10000, site.changed);
+  const machines = resource.data?.machines;
   const buttons = one => html`
-    ${one.host && (isOut(one) || one['application-count'] > 0) && html`
+    ${
+      one.host &&
+      (isOut(one) || one['application-count'] > 0) &&
+      html`
       <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
         ${isOut(one) ? 'Put back…' : 'Drain…'}
-      </button>`}
-    ${one.id && !one.self && html`
+      </button>`
+    }
+    ${
+      one.id &&
+      !one.self &&
+      html`
       <button type="button" aria-label="Revoke ${one.name}"
-        onClick=${() => revoke(one, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${one['application-count']
-    ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.` : ''}`)}>Revoke…</button>`}`;
+        onClick=${() =>
+          revoke(
+            one,
+            `It is removed from the cluster immediately, and needs a new invitation to rejoin.${
+              one['application-count']
+                ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.`
+                : ''
+            }`,
+          )}>Revoke…</button>`
+    }`;
   return html`
     <${Page} title="Machines" tools=${canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`}>
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
-        ${machines ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
-    ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
-    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
-    ['Applications', applicationsOf],
-    ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],
-    ['Version', one => one.version],
-    canChange && ['Actions', buttons, 'actions'],
-  ]} />` : html`<${Pending} of=${resource} />`}
+        ${
+          machines
+            ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
+                [
+                  'Machine',
+                  one =>
+                    named(
+                      machineMark(one),
+                      one.name,
+                      html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`,
+                    ),
+                ],
+                ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
+                ['Applications', applicationsOf],
+                [
+                  'Load',
+                  one =>
+                    (one.cpu ?? one.memory) != null &&
+                    html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`,
+                ],
+                ['Version', one => one.version],
+                canChange && ['Actions', buttons, 'actions'],
+              ]} />`
+            : html`<${Pending} of=${resource} />`
+        }
       </section>
     <//>`;
 }

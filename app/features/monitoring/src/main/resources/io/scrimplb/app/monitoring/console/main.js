@@ -1,16 +1,34 @@
 // The frame of the console: who is logged in, the navigation, and which page the address names.
-import { ApplicationPage } from './application.js';
+
 import { forgetToken, keepToken, read, send, withQuery } from './api.js';
+import { ApplicationPage } from './application.js';
 import { EditorPage } from './editor.js';
 import { EventsPage } from './events.js';
 import { moment } from './format.js';
-import { headline, OverviewPage, PAGE_SIZE, ProblemsPage } from './overview.js';
 import { BansPage, CertificatesPage, TokensPage } from './lists.js';
 import { MachinesPage } from './machines.js';
+import { headline, OverviewPage, PAGE_SIZE, ProblemsPage } from './overview.js';
 import { RequestsPage } from './requests.js';
 import {
-  currentRoute, Failure, Field, html, Mark, Notice, pace, Page, Pending, render, Shared, SPANS, useEffect, useEvent, useFields,
-  useRef, useResource, useSettled, useState,
+  currentRoute,
+  Failure,
+  Field,
+  html,
+  Mark,
+  Notice,
+  Page,
+  Pending,
+  pace,
+  render,
+  Shared,
+  SPANS,
+  useEffect,
+  useEvent,
+  useFields,
+  useRef,
+  useResource,
+  useSettled,
+  useState,
 } from './ui.js';
 
 const NAVIGATION = [
@@ -36,30 +54,48 @@ function pageOf([first = '', name, action]) {
 /** A choice of the reader that the browser remembers. */
 function usePreference(key, allowed, otherwise) {
   const [value, setValue] = useState(localStorage.getItem(key));
-  return [allowed.includes(value) ? value : otherwise, chosen => {
-    localStorage.setItem(key, chosen);
-    setValue(chosen);
-  }];
+  return [
+    allowed.includes(value) ? value : otherwise,
+    chosen => {
+      localStorage.setItem(key, chosen);
+      setValue(chosen);
+    },
+  ];
 }
 
-const Brand = () => html`<a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="28" height="28" />Scrimp LB</a>`;
+const Brand = () =>
+  html`<a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="28" height="28" />Scrimp LB</a>`;
 
 function ThemeButton() {
   const [chosen, choose] = usePreference('scrimp-theme', ['light', 'dark'], '');
   const other = (chosen ? chosen === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches) ? 'light' : 'dark';
-  useEffect(() => { document.documentElement.dataset.theme = chosen; }, [chosen]);
+  useEffect(() => {
+    document.documentElement.dataset.theme = chosen;
+  }, [chosen]);
   return html`<button type="button" class="link" onClick=${() => choose(other)}>Use ${other} colours</button>`;
 }
 
 function Console({ session, route, onLogOut }) {
   const [span, setSpan] = usePreference('scrimp-span', Object.keys(SPANS), '24h');
-  const [section, title, Shown] = pageOf(route.parts), address = route.parts.join('/'), main = useRef();
-  const rows = Shown === OverviewPage
-    ? { filter: route.query.filter, offset: PAGE_SIZE * Math.max(0, Math.floor(route.query.page) - 1 || 0), limit: PAGE_SIZE } : { limit: 1 };
+  const [section, title, Shown] = pageOf(route.parts);
+  const address = route.parts.join('/');
+  const main = useRef();
+  const rows =
+    Shown === OverviewPage
+      ? {
+          filter: route.query.filter,
+          offset: PAGE_SIZE * Math.max(0, Math.floor(route.query.page) - 1 || 0),
+          limit: PAGE_SIZE,
+        }
+      : { limit: 1 };
   const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150), pace);
-  const site = overview.data, lost = overview.error, state = site && headline(site, lost);
+  const site = overview.data;
+  const lost = overview.error;
+  const state = site && headline(site, lost);
 
-  useEffect(() => { document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`; });
+  useEffect(() => {
+    document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`;
+  });
   useEffect(() => {
     main.current.focus({ preventScroll: true });
     document.querySelector('nav [aria-current]')?.scrollIntoView({ inline: 'center' });
@@ -82,9 +118,12 @@ function Console({ session, route, onLogOut }) {
     </header>
     <main ref=${main} tabindex="-1" class=${site && lost ? 'stale' : ''}>
       ${site && lost && html`<p class="failure" role="alert">No updates since ${moment(overview.since)}: ${lost.message}. The page keeps trying.</p>`}
-      ${site ? html`
+      ${
+        site
+          ? html`
         <${Shared.Provider} value=${{ session, site, lost, span, setSpan }}><${Shown} key=${address} route=${route} /><//>`
-    : html`<${Pending} of=${overview} />`}
+          : html`<${Pending} of=${overview} />`
+      }
     </main>
     <footer>
       <span>${site && !lost && `Live from ${site.self}. `}You are ${session.name} (${session.role}).</span>
@@ -105,25 +144,31 @@ async function logIn({ token, ...credentials }) {
 }
 
 function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }) {
-  const [values, field] = useFields({ user: '', password: '', token: '' }), [error, setError] = useState(first);
+  const [values, field] = useFields({ user: '', password: '', token: '' });
+  const [error, setError] = useState(first);
   const submit = credentials => event => {
     event.preventDefault();
     logIn(credentials).then(onSession, setError);
   };
   const hasUsers = ways.includes('password');
-  useEffect(() => { document.title = 'Log in \u00b7 Scrimp LB'; }, []);
+  useEffect(() => {
+    document.title = 'Log in \u00b7 Scrimp LB';
+  }, []);
   return html`
     <main id="login" class="card">
       <${Brand} />
       <h1>Log in</h1>
       <${Failure} error=${error} />
       ${loginUrl && html`<a class="button main" href=${loginUrl}>Log in with your account</a>`}
-      ${hasUsers && html`
+      ${
+        hasUsers &&
+        html`
         <form onSubmit=${submit({ user: values.user, password: values.password })}>
           <${Field} label="User" autocomplete="username" required ...${field('user')} />
           <${Field} label="Password" type="password" autocomplete="current-password" required ...${field('password')} />
           <button class=${loginUrl ? '' : 'main'}>Log in</button>
-        </form>`}
+        </form>`
+      }
       <p>Run <code>sudo scrimp console</code> on the load balancer. It prints a link that logs you in.</p>
       <details>
         <summary>Use a token</summary>
@@ -136,15 +181,16 @@ function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }
 }
 
 function Root() {
-  const [route, setRoute] = useState(currentRoute), [session, setSession] = useState(null);
+  const [route, setRoute] = useState(currentRoute);
+  const [session, setSession] = useState(null);
   const ticket = route.parts[0] === 'login' ? route.parts[1] : null;
 
   async function identify(error) {
     try {
-      setSession({ ...await read('session'), error });
+      setSession({ ...(await read('session')), error });
     } catch (failure) {
       if (failure.status === 401) forgetToken();
-      setSession(known => known?.name ? known : { error: failure });
+      setSession(known => (known?.name ? known : { error: failure }));
       setTimeout(identify, 3000, error);
     }
   }
@@ -160,7 +206,9 @@ function Root() {
     if (ticket) {
       history.replaceState(null, '', '#/');
       setSession(null);
-      send('POST', 'session', { ticket }).then(({ token }) => keepToken(token, true)).then(() => identify(), identify)
+      send('POST', 'session', { ticket })
+        .then(({ token }) => keepToken(token, true))
+        .then(() => identify(), identify)
         .then(() => setRoute(currentRoute()));
     } else if (!session) {
       identify();
@@ -168,7 +216,8 @@ function Root() {
   }, [ticket]);
 
   if (!session || ticket) return null;
-  return session.name ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
+  return session.name
+    ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
     : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${setSession} />`;
 }
 

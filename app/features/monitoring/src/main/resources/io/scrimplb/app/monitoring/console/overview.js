@@ -5,8 +5,25 @@ import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
 import { ago, bytes, count, duration, localTimes, moment, plural, transfer } from './format.js';
 import {
-  applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
-  useContext, useResource, useState,
+  applicationLink,
+  Card,
+  Figures,
+  Filter,
+  html,
+  lines,
+  Mark,
+  named,
+  Page,
+  Pending,
+  Shared,
+  SPANS,
+  SpanSwitch,
+  setQuery,
+  Table,
+  useCanChange,
+  useContext,
+  useResource,
+  useState,
 } from './ui.js';
 
 export const PAGE_SIZE = 25; // applications
@@ -14,42 +31,67 @@ const SHOWN_PROBLEMS = 4;
 const ALL_PROBLEMS = 200;
 
 const PROTECTION = {
-  password: 'Password', login: 'Login', 'client-certificate': 'Client certificate', allow: 'Allow list', deny: 'Deny list', 'rate-limit': 'Rate limit',
+  password: 'Password',
+  login: 'Login',
+  'client-certificate': 'Client certificate',
+  allow: 'Allow list',
+  deny: 'Deny list',
+  'rate-limit': 'Rate limit',
 };
 
 /** Returns the name of the application that a problem is about, if it is about one. */
-export const applicationOf = ({ subject }) => subject.kind === 'application' ? subject.name : undefined;
+export const applicationOf = ({ subject }) => (subject.kind === 'application' ? subject.name : undefined);
 
 /** The problems, with those first whose applications have failed the most requests. */
 function worstFirst({ problems, applications }) {
-  const harm = problem => problem.severity !== 'error' ? -1 : applications.find(one => one.name === applicationOf(problem))?.total?.errors ?? 0;
+  const harm = problem =>
+    problem.severity !== 'error'
+      ? -1
+      : (applications.find(one => one.name === applicationOf(problem))?.total?.errors ?? 0);
   return [...problems].sort((a, b) => harm(b) - harm(a));
 }
 
 /** The state of everything: its mark, a sentence, and a few words. The load balancer judges; the page only says so if it cannot know. */
 export function headline(site, lost) {
   if (lost) return { mark: 'waiting', text: 'The state is not known', short: 'No connection' };
-  const [worst] = worstFirst(site), problems = site['problem-count'], { applications } = site.totals;
+  const [worst] = worstFirst(site);
+  const problems = site['problem-count'];
+  const { applications } = site.totals;
   if (worst) return { mark: worst.severity, text: worst.summary, short: plural(problems, 'problem') };
-  if (site.unanswered.length) return { mark: 'warning', text: `${plural(site.unanswered.length, 'load balancer')} did not answer`, short: 'Incomplete' };
+  if (site.unanswered.length)
+    return {
+      mark: 'warning',
+      text: `${plural(site.unanswered.length, 'load balancer')} did not answer`,
+      short: 'Incomplete',
+    };
   if (!applications) return { mark: 'ok', text: 'No application yet', short: 'Ready' };
-  return { mark: 'ok', text: applications === 1 ? 'The application is fine' : `All ${count(applications)} applications are fine`, short: 'All fine' };
+  return {
+    mark: 'ok',
+    text: applications === 1 ? 'The application is fine' : `All ${count(applications)} applications are fine`,
+    short: 'All fine',
+  };
 }
 
 const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one => one.state === 'sleeping');
 
 /** The mark of an application, and in words why it is not simply fine. */
 export function stateOf(application) {
-  const { problems: [worst] = [], maintenance, versions = [] } = application, other = versions.find(one => one.state !== 'serving');
+  const { problems: [worst] = [], maintenance, versions = [] } = application;
+  const other = versions.find(one => one.state !== 'serving');
   if (worst) return { mark: worst.severity, note: localTimes(worst.message) };
-  if (maintenance) return { mark: 'paused', note: `Closed for maintenance${maintenance.until ? ` until ${moment(maintenance.until)}` : ''}` };
+  if (maintenance)
+    return {
+      mark: 'paused',
+      note: `Closed for maintenance${maintenance.until ? ` until ${moment(maintenance.until)}` : ''}`,
+    };
   if (isAsleep(application)) return { mark: 'paused', note: 'Sleeps until the next request' };
   return { mark: 'ok', note: other && `${other.version} ${other.why}` };
 }
 
 /** Where the subject of a problem is shown: the address and the text of the link. */
 function placeOf(problem) {
-  const application = applicationOf(problem), { kind } = problem.subject;
+  const application = applicationOf(problem);
+  const { kind } = problem.subject;
   if (application) return [applicationLink(application), `Show ${application}`, application];
   if (['certificate', 'certificates', 'certificates of'].includes(kind)) return ['#/certificates', 'Show certificates'];
   if (['backend', 'load balancer', 'member'].includes(kind)) return ['#/machines', 'Show machines'];
@@ -58,12 +100,16 @@ function placeOf(problem) {
 
 /** The message of a problem, with its hint on a line of its own, and commands as code. */
 function Message({ of: { message, hint } }) {
-  const withCode = text => localTimes(text).split(/'((?:sudo )?scrimp [^']+)'/).map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
+  const withCode = text =>
+    localTimes(text)
+      .split(/'((?:sudo )?scrimp [^']+)'/)
+      .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }
 
 function Help({ problem }) {
-  const [link, text, application] = placeOf(problem), canDrain = useCanChange() && application && problem.endpoint;
+  const [link, text, application] = placeOf(problem);
+  const canDrain = useCanChange() && application && problem.endpoint;
   return html`
     <div class="help">
       ${canDrain && html`<button type="button" class="main" onClick=${() => drainAt(application, problem.endpoint)}>Drain this endpoint…</button>`}
@@ -73,14 +119,17 @@ function Help({ problem }) {
 }
 
 export const Problems = ({ problems }) => html`
-  <ul class="problems">${problems.map(problem => html`
+  <ul class="problems">${problems.map(
+    problem => html`
     <li key=${problem.object + problem.summary + problem.since}>
       ${named(problem.severity, problem.summary, html`<${Message} of=${problem} /><${Help} problem=${problem} />`)}
-    </li>`)}
+    </li>`,
+  )}
   </ul>`;
 
 export function ProblemsPage() {
-  const { site } = useContext(Shared), resource = useResource(`problems?limit=${ALL_PROBLEMS}`, 15000, `${site.changed} ${site['problem-count']}`);
+  const { site } = useContext(Shared);
+  const resource = useResource(`problems?limit=${ALL_PROBLEMS}`, 15000, `${site.changed} ${site['problem-count']}`);
   const { problems, count: all } = resource.data ?? {};
   return html`
     <${Page} title="Problems" lead="The same list as in scrimp status, scrimp doctor and your alerts.">
@@ -94,21 +143,29 @@ export function ProblemsPage() {
 /** Until the reader expands it, a wide screen explains only the worst problem, and a phone shows a single line. */
 function Headline() {
   const [expanded, setExpanded] = useState(false);
-  const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
+  const { site, lost } = useContext(Shared);
+  const { mark, text } = headline(site, lost);
+  const { totals } = site;
   const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
-  const calm = lost ? 'The last known state is shown below.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
-    : `${plural(totals.machines, 'machine')}, no problems.`;
+  const calm = lost
+    ? 'The last known state is shown below.'
+    : site.unanswered.length
+      ? 'Its traffic and its problems are missing here.'
+      : `${plural(totals.machines, 'machine')}, no problems.`;
   return html`
-    <section class="card hero ${mark} ${worst ? expanded ? 'expanded' : 'collapsed' : ''}" aria-label="State">
+    <section class="card hero ${mark} ${worst ? (expanded ? 'expanded' : 'collapsed') : ''}" aria-label="State">
       <div class="named">
         <${Mark} state=${mark} />
         <div>
           <div class="headline">
             <div role="status"><h1 id="headline">${text}</h1></div>
-            ${worst && html`
+            ${
+              worst &&
+              html`
               <button type="button" class="link expand ${others.length ? '' : 'single'}" aria-expanded=${expanded} onClick=${() => setExpanded(!expanded)}>
                 ${expanded ? 'Show less' : others.length ? `and ${count(site['problem-count'] - 1)} more` : 'Details'}
-              </button>`}
+              </button>`
+            }
           </div>
           <div id="cause">${worst ? html`<${Message} of=${worst} />` : calm}</div>
           ${worst && html`<${Help} problem=${worst} />`}
@@ -121,18 +178,24 @@ function Headline() {
 
 /** The sums of the time span, of everything or of one application. */
 export function Totals({ of: totals, unit = 'Requests', more = [] }) {
-  const { span } = useContext(Shared), { requests = 0, errors = 0 } = totals;
+  const { span } = useContext(Shared);
+  const { requests = 0, errors = 0 } = totals;
   return html`
     <section class="card totals" aria-label="Totals">
       <div class="title"><h2>Last ${SPANS[span]}</h2><${SpanSwitch} /></div>
-      <${Figures} of=${[[unit, count(requests)], ['Failed', errors ? count(errors) : 'None', errors ? 'error' : ''],
-    ['Transfer', bytes(transfer(totals))], ...more]} />
+      <${Figures} of=${[
+        [unit, count(requests)],
+        ['Failed', errors ? count(errors) : 'None', errors ? 'error' : ''],
+        ['Transfer', bytes(transfer(totals))],
+        ...more,
+      ]} />
     </section>`;
 }
 
 /** Where clients reach an application. A wildcard is no address that a browser could open, so it is no link. */
 export function Routes({ application: { urls = [], ports = [], domains, 'url-count': all = urls.length }, most }) {
-  const shown = urls.slice(0, most), text = url => url.replace(/^https:\/\//, '').replace(/\/$/, '');
+  const shown = urls.slice(0, most);
+  const text = url => url.replace(/^https:\/\//, '').replace(/\/$/, '');
   return html`
     <div class="routes">
       ${shown.map(url => /^https?:\/\//.test(url) && html`<a href=${url} target="_blank" rel="noopener noreferrer">${text(url)}</a>`)}
@@ -145,25 +208,33 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
 
 export function Protection({ application: { protection = [], partly = [] } }) {
   const isPublic = protection.every(kind => kind === 'rate-limit' || kind === 'deny' || partly.includes(kind));
-  return html`<div class="tags">${isPublic && html`<span class="dim">Public</span>`}${protection.map(kind => html`
-    <span class="tag">${PROTECTION[kind] ?? kind}${partly.includes(kind) && ' (in part)'}</span>`)}</div>`;
+  return html`<div class="tags">${isPublic && html`<span class="dim">Public</span>`}${protection.map(
+    kind => html`
+    <span class="tag">${PROTECTION[kind] ?? kind}${partly.includes(kind) && ' (in part)'}</span>`,
+  )}</div>`;
 }
 
 export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol);
 /** What the figures of an application count. */
-export const unitOf = application => isHttp(application) ? 'request' : application.protocol === 'udp' ? 'flow' : 'connection';
+export const unitOf = application =>
+  isHttp(application) ? 'request' : application.protocol === 'udp' ? 'flow' : 'connection';
 
 function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
   if (redirect) return lines('Redirect', `to ${redirect.replace(/^https:\/\/|\{path}|\{query}/g, '')}`);
   if (!all) return html`<span class="dim">Nowhere</span>`;
   const names = machines.length ? machines : endpoints.map(one => one.label);
-  const ready = endpoints.filter(one => one.state === 'fit' && !problems.some(problem => problem.endpoint === one.address)).length;
-  return lines(names.length > 3 ? `${names.slice(0, 2).join(', ')} and others` : names.join(', '),
-    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} up`);
+  const ready = endpoints.filter(
+    one => one.state === 'fit' && !problems.some(problem => problem.endpoint === one.address),
+  ).length;
+  return lines(
+    names.length > 3 ? `${names.slice(0, 2).join(', ')} and others` : names.join(', '),
+    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} up`,
+  );
 }
 
 function traffic(application) {
-  const { total = {}, trend = [] } = application, unit = unitOf(application);
+  const { total = {}, trend = [] } = application;
+  const unit = unitOf(application);
   if (!total.requests && !transfer(total)) return html`<span class="dim">No ${unit}s</span>`;
   const below = html`${bytes(transfer(total))}${total.errors > 0 && html`, <span class="error">${count(total.errors)} failed</span>`}`;
   return html`<div class="traffic"><${Trend} values=${trend} />${lines(plural(total.requests ?? 0, unit), below)}</div>`;
@@ -171,25 +242,39 @@ function traffic(application) {
 
 function name(application) {
   const { mark, note } = stateOf(application);
-  return named(mark, html`<a href=${applicationLink(application.name)}>${application.name}</a>`,
-    html`<${Routes} application=${application} most=${1} />`, note && html`<small class=${mark}>${note}</small>`);
+  return named(
+    mark,
+    html`<a href=${applicationLink(application.name)}>${application.name}</a>`,
+    html`<${Routes} application=${application} most=${1} />`,
+    note && html`<small class=${mark}>${note}</small>`,
+  );
 }
 
 function Applications({ query }) {
-  const { site, span } = useContext(Shared), page = Math.floor(query.page) || 1, pages = Math.ceil(site.matched / PAGE_SIZE);
-  const turn = (text, to) => html`<button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>${text}</button>`;
+  const { site, span } = useContext(Shared);
+  const page = Math.floor(query.page) || 1;
+  const pages = Math.ceil(site.matched / PAGE_SIZE);
+  const turn = (text, to) =>
+    html`<button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>${text}</button>`;
   const tools = html`<${Filter} label="Filter" value=${query.filter} />${useCanChange() && html`<a class="button main" href="#/add">Add application</a>`}`;
   return html`
     <${Card} id="applications" title="Applications" tools=${tools}>
       <${Table} rows=${site.applications} rowKey=${one => one.name} none="No matching applications." columns=${[
-    ['Application', name],
-    ['Runs on', place],
-    ['Protection', application => html`<${Protection} application=${application} />`],
-    [`Last ${SPANS[span]}`, traffic],
-    ['Last request', ({ 'last-request': time }) => time ? ago(time) : html`<span class="dim">None yet</span>`, 'number'],
-  ]} />
-      ${(pages > 1 || page > 1) && html`
-        <div class="buttons">${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}</div>`}
+        ['Application', name],
+        ['Runs on', place],
+        ['Protection', application => html`<${Protection} application=${application} />`],
+        [`Last ${SPANS[span]}`, traffic],
+        [
+          'Last request',
+          ({ 'last-request': time }) => (time ? ago(time) : html`<span class="dim">None yet</span>`),
+          'number',
+        ],
+      ]} />
+      ${
+        (pages > 1 || page > 1) &&
+        html`
+        <div class="buttons">${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}</div>`
+      }
     <//>`;
 }
 
@@ -207,7 +292,8 @@ function Welcome() {
 }
 
 export function OverviewPage({ route }) {
-  const { totals } = useContext(Shared).site, slowest = totals['p95-seconds'];
+  const { totals } = useContext(Shared).site;
+  const slowest = totals['p95-seconds'];
   if (!totals.applications) return html`<${Welcome} />`;
   return html`
     <div class="columns state overview">

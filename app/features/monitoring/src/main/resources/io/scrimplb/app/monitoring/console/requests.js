@@ -2,27 +2,55 @@
 import { read, withQuery } from './api.js';
 import { capital, count, date, day, duration, exactClock, percent } from './format.js';
 import {
-  applicationLink, Failure, Field, Filter, html, openDialog, Page, Pending, setQuery, Switch, Table, useEffect, useFields, useRef, useResource,
-  useSettled, useState,
+  applicationLink,
+  Failure,
+  Field,
+  Filter,
+  html,
+  openDialog,
+  Page,
+  Pending,
+  Switch,
+  setQuery,
+  Table,
+  useEffect,
+  useFields,
+  useRef,
+  useResource,
+  useSettled,
+  useState,
 } from './ui.js';
 
 const LIVE = 3000; // ms between two readings
 
 const keyOf = request => `${request['load-balancer']} ${request.time} ${request.serial}`;
-const level = ({ status, error }) => status >= 500 || !status ? 'error' : status >= 400 || error ? 'warning' : '';
-const pairs = entries => html`<dl class="pairs">${entries.filter(entry => entry?.[1]).map(([name, text]) => html`<dt>${name}</dt><dd>${text}</dd>`)}</dl>`;
+const level = ({ status, error }) => (status >= 500 || !status ? 'error' : status >= 400 || error ? 'warning' : '');
+const pairs = entries =>
+  html`<dl class="pairs">${entries.filter(entry => entry?.[1]).map(([name, text]) => html`<dt>${name}</dt><dd>${text}</dd>`)}</dl>`;
 
 /** The steps of one request in an answer of /explain. */
 function steps({ url, listener, certificate, filters, route, application, result }) {
-  const endpoints = application?.endpoints ?? [], name = one => one.label ?? one.target;
+  const endpoints = application?.endpoints ?? [];
+  const name = one => one.label ?? one.target;
   return [
     ['Request', url],
     listener && ['Listener', `Port ${listener.name}, ${listener.protocol}`],
-    certificate && ['Certificate', `${certificate.name}, ${certificate.valid ? `valid until ${date(certificate['not-after'])}` : 'not valid for this request'}`],
+    certificate && [
+      'Certificate',
+      `${certificate.name}, ${certificate.valid ? `valid until ${date(certificate['not-after'])}` : 'not valid for this request'}`,
+    ],
     route && ['Route', `${route.host}${route.path} \u2192 ${route.application}`],
     ...filters.map(filter => ['Filter', `${filter.name}: ${filter.effect}`]),
-    ['Endpoint', endpoints.filter(one => one.candidate).map(one => `${name(one)} (${percent(one.share ?? 0)})`).join(', ')],
-    ...endpoints.filter(one => !one.candidate).map(one => ['Left out', `${name(one)} ${one.objections.map(({ reason }) => reason).join(', ')}`]),
+    [
+      'Endpoint',
+      endpoints
+        .filter(one => one.candidate)
+        .map(one => `${name(one)} (${percent(one.share ?? 0)})`)
+        .join(', '),
+    ],
+    ...endpoints
+      .filter(one => !one.candidate)
+      .map(one => ['Left out', `${name(one)} ${one.objections.map(({ reason }) => reason).join(', ')}`]),
     ['Result', `${capital(result.kind)}: ${result.message}`],
   ];
 }
@@ -31,7 +59,10 @@ function steps({ url, listener, certificate, filters, route, application, result
 function Explanation({ url, method, client }) {
   const [{ answer, error }, setState] = useState({});
   useEffect(() => {
-    read(withQuery('explain', { url, method, client })).then(found => setState({ answer: found }), failure => setState({ error: failure }));
+    read(withQuery('explain', { url, method, client })).then(
+      found => setState({ answer: found }),
+      failure => setState({ error: failure }),
+    );
   }, []);
   return html`
     <div id="explanation" aria-live="polite">
@@ -42,22 +73,33 @@ function Explanation({ url, method, client }) {
 
 function explain(request) {
   const { status, error, label, application } = request;
-  const outcome = error ? `The load balancer reports the cause ${error}.` : label ? 'This response came from the application.' : '';
-  openDialog(`${request.method} ${request.url}`, close => html`
+  const outcome = error
+    ? `The load balancer reports the cause ${error}.`
+    : label
+      ? 'This response came from the application.'
+      : '';
+  openDialog(
+    `${request.method} ${request.url}`,
+    close => html`
     ${pairs([
-    ['Answer', `${status || 'None'} after ${duration(request['duration-seconds'])}. ${outcome}`],
-    ['Time', `${day(request.time)}, ${exactClock(request.time)}`],
-    ['Client', request.client],
-    application && ['Application', html`<a href=${applicationLink(application)}>${application}</a>${label && ` at ${label}`}`],
-    ['Request id', request['request-id']],
-  ])}
+      ['Answer', `${status || 'None'} after ${duration(request['duration-seconds'])}. ${outcome}`],
+      ['Time', `${day(request.time)}, ${exactClock(request.time)}`],
+      ['Client', request.client],
+      application && [
+        'Application',
+        html`<a href=${applicationLink(application)}>${application}</a>${label && ` at ${label}`}`,
+      ],
+      ['Request id', request['request-id']],
+    ])}
     <h3>How this request would be handled now, without its query and headers</h3>
     <${Explanation} ...${request} />
-    <div class="buttons"><button type="button" onClick=${close}>Close</button></div>`);
+    <div class="buttons"><button type="button" onClick=${close}>Close</button></div>`,
+  );
 }
 
 function ExplainForm({ close }) {
-  const [{ url }, field] = useFields({ url: '' }), [asked, setAsked] = useState(null);
+  const [{ url }, field] = useFields({ url: '' });
+  const [asked, setAsked] = useState(null);
   function submit(event) {
     event.preventDefault();
     setAsked({ key: Date.now(), url: url.includes('://') ? url : `https://${url}` });
@@ -76,8 +118,11 @@ function ExplainForm({ close }) {
  * @param brief for one application, in a narrow place
  */
 export function RequestList({ query, most, brief, paused }) {
-  const path = useSettled(withQuery('log', { ...query, limit: most })), resource = useResource(paused ? null : path, LIVE);
-  const node = useRef(), shown = useRef({}), [, redraw] = useState();
+  const path = useSettled(withQuery('log', { ...query, limit: most }));
+  const resource = useResource(paused ? null : path, LIVE);
+  const node = useRef();
+  const shown = useRef({});
+  const [, redraw] = useState();
   const inUse = matchMedia('(hover: hover)').matches && node.current?.querySelector('tbody:hover, :focus-visible');
   if (!inUse || !shown.current.log?.length) shown.current = resource.data ?? {};
   const { log } = shown.current;
@@ -87,18 +132,29 @@ export function RequestList({ query, most, brief, paused }) {
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
       <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.'} columns=${[
-    ['Request', one => html`<button type="button" class="link" onClick=${() => explain(one)}>${one.method} ${target(one)}</button>`],
-    ['Status', one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`],
-    !brief && ['Answered by', one => one.label ?? 'load balancer'],
-    !brief && log.some(one => one.client) && ['Client', one => one.client],
-    ['Took', one => duration(one['duration-seconds']), 'number'],
-    ['Time', one => date(one.time) === date(Date.now()) ? exactClock(one.time) : day(one.time), 'number'],
-  ]} />
+        [
+          'Request',
+          one =>
+            html`<button type="button" class="link" onClick=${() => explain(one)}>${one.method} ${target(one)}</button>`,
+        ],
+        [
+          'Status',
+          one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`,
+        ],
+        !brief && ['Answered by', one => one.label ?? 'load balancer'],
+        !brief && log.some(one => one.client) && ['Client', one => one.client],
+        ['Took', one => duration(one['duration-seconds']), 'number'],
+        ['Time', one => (date(one.time) === date(Date.now()) ? exactClock(one.time) : day(one.time)), 'number'],
+      ]} />
       ${omitted > 0 && !brief && html`<p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log contains all requests.</p>`}
     </div>`;
 }
 
-export function RequestsPage({ route: { query: { application, filter, status = '' } } }) {
+export function RequestsPage({
+  route: {
+    query: { application, filter, status = '' },
+  },
+}) {
   const [paused, setPaused] = useState(false);
   const tools = html`
     <button type="button" onClick=${() => openDialog('Where would this request go?', close => html`<${ExplainForm} close=${close} />`)}>

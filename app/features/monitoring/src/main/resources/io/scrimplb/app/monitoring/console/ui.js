@@ -25,12 +25,19 @@ export function currentRoute() {
     parts = [path];
   }
   // An alert links to an application as /#blog.
-  return { parts: path && !path.startsWith('/') ? ['apps', ...parts] : parts, query: Object.fromEntries(new URLSearchParams(query)) };
+  return {
+    parts: path && !path.startsWith('/') ? ['apps', ...parts] : parts,
+    query: Object.fromEntries(new URLSearchParams(query)),
+  };
 }
 
 /** Changes parameters of the address, without a new entry in the history of the browser. */
 export function setQuery(changes) {
-  history.replaceState(null, '', withQuery(location.hash.split('?')[0] || '#/', { ...currentRoute().query, ...changes }));
+  history.replaceState(
+    null,
+    '',
+    withQuery(location.hash.split('?')[0] || '#/', { ...currentRoute().query, ...changes }),
+  );
   dispatchEvent(new Event('hashchange'));
 }
 
@@ -55,14 +62,19 @@ export function useResource(path, pause, version) {
   const [state, setState] = useState({});
   useEffect(() => {
     if (!path) return undefined;
-    let turn = 0, failures = 0, timer;
+    let turn = 0;
+    let failures = 0;
+    let timer;
     async function poll() {
       const mine = ++turn;
       clearTimeout(timer);
       if (document.hidden) return;
-      const { data, error } = await read(path).then(answer => ({ data: answer }), failure => ({ error: failure }));
+      const { data, error } = await read(path).then(
+        answer => ({ data: answer }),
+        failure => ({ error: failure }),
+      );
       if (mine !== turn) return;
-      setState(last => error ? { data: last.data, error, since: last.since ?? Date.now() } : { data });
+      setState(last => (error ? { data: last.data, error, since: last.since ?? Date.now() } : { data }));
       // What was added a moment ago may not be listed yet.
       timer = setTimeout(poll, error ? Math.min(3000, 500 * ++failures) : pause.call ? pause(data) : pause);
     }
@@ -93,8 +105,16 @@ const CIRCLE = 'M10 0a10 10 0 1 0 0 20a10 10 0 0 0 0-20';
 /** Each state has a shape and a sign of its own, so that colour is never the only difference. */
 const MARKS = {
   ok: ['Fine', CIRCLE, 'M5.8 10.4l2.8 2.8 5.6-6'],
-  warning: ['Needs attention', 'M8.3 1.5a2 2 0 0 1 3.4 0l8 14.5a2 2 0 0 1-1.7 3H2a2 2 0 0 1-1.7-3z', 'M10 6.5v5M10 15v.1'],
-  error: ['Error', 'M4 .5h12a3.5 3.5 0 0 1 3.5 3.5v12a3.5 3.5 0 0 1-3.5 3.5H4a3.5 3.5 0 0 1-3.5-3.5V4A3.5 3.5 0 0 1 4 .5', 'M6.5 6.5l7 7M13.5 6.5l-7 7'],
+  warning: [
+    'Needs attention',
+    'M8.3 1.5a2 2 0 0 1 3.4 0l8 14.5a2 2 0 0 1-1.7 3H2a2 2 0 0 1-1.7-3z',
+    'M10 6.5v5M10 15v.1',
+  ],
+  error: [
+    'Error',
+    'M4 .5h12a3.5 3.5 0 0 1 3.5 3.5v12a3.5 3.5 0 0 1-3.5 3.5H4a3.5 3.5 0 0 1-3.5-3.5V4A3.5 3.5 0 0 1 4 .5',
+    'M6.5 6.5l7 7M13.5 6.5l-7 7',
+  ],
   paused: ['Paused', CIRCLE, 'M7.7 6.5v7M12.3 6.5v7'],
   waiting: ['Waiting', CIRCLE, 'M10 5.5V10l3 2'],
 };
@@ -122,7 +142,8 @@ export function Page({ title, lead, tools, children }) {
 export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${sentence(error.message)}</p>`;
 
 /** Stands in for a resource that has no data yet. */
-export const Pending = ({ of }) => of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
+export const Pending = ({ of }) =>
+  of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
 
 /**
  * A table. On a phone, each row becomes a block whose cells have their headings beside them.
@@ -136,8 +157,10 @@ export function Table({ kind = '', columns, rows, rowKey, none }) {
   return html`
     <table class=${kind}>
       <thead><tr>${shown.map(([heading, , style]) => html`<th scope="col" class=${style}><span>${heading}</span></th>`)}</tr></thead>
-      <tbody>${rows.map(row => html`
-        <tr key=${rowKey(row)}>${shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`)}</tr>`)}
+      <tbody>${rows.map(
+        row => html`
+        <tr key=${rowKey(row)}>${shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`)}</tr>`,
+      )}
       </tbody>
     </table>`;
 }
@@ -146,15 +169,18 @@ export function Table({ kind = '', columns, rows, rowKey, none }) {
 export const lines = (first, second) => html`<div>${first}${second && html`<small>${second}</small>`}</div>`;
 
 /** The first cell of a row: its state and name, with more below. */
-export const named = (state, name, ...more) => html`<div class="named"><${Mark} state=${state} /><div><strong>${name}</strong>${more}</div></div>`;
+export const named = (state, name, ...more) =>
+  html`<div class="named"><${Mark} state=${state} /><div><strong>${name}</strong>${more}</div></div>`;
 
 export const Figures = ({ of }) => html`
   <dl class="figures">${of.filter(Boolean).map(([name, value, style]) => html`<div><dt>${name}</dt><dd class=${style}>${value}</dd></div>`)}</dl>`;
 
 /** Radio buttons that look like tabs. */
 export const Switch = ({ name, options, value, onChange }) => html`
-  <div class="switch" role="radiogroup" aria-label=${name}>${options.map(([one, text]) => html`
-    <label><input type="radio" name=${name} value=${one} checked=${one === value} onChange=${() => onChange(one)} /><span>${text}</span></label>`)}
+  <div class="switch" role="radiogroup" aria-label=${name}>${options.map(
+    ([one, text]) => html`
+    <label><input type="radio" name=${name} value=${one} checked=${one === value} onChange=${() => onChange(one)} /><span>${text}</span></label>`,
+  )}
   </div>`;
 
 export function SpanSwitch() {
@@ -194,10 +220,14 @@ export const Check = ({ name, value, onChange, children }) => html`
 
 /** Text to copy, such as a command. */
 export function Copyable({ id, label, text }) {
-  const [copied, setCopied] = useState(null), shown = useRef();
+  const [copied, setCopied] = useState(null);
+  const shown = useRef();
   // Browsers offer the clipboard on https and localhost only.
-  const copy = () => (navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')))
-    .then(() => setCopied(text), () => getSelection().selectAllChildren(shown.current));
+  const copy = () =>
+    (navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard'))).then(
+      () => setCopied(text),
+      () => getSelection().selectAllChildren(shown.current),
+    );
   return html`
     <div class="copyable">
       <pre id=${id} ref=${shown}>${text}</pre>
@@ -207,7 +237,8 @@ export function Copyable({ id, label, text }) {
 
 /** Shows a dialog until it is closed. content gets the function that closes it. */
 export function openDialog(title, content) {
-  const dialog = document.createElement('dialog'), close = () => dialog.close();
+  const dialog = document.createElement('dialog');
+  const close = () => dialog.close();
   dialog.setAttribute('aria-label', title);
   dialog.addEventListener('close', () => {
     removeEventListener('hashchange', close);
@@ -231,9 +262,12 @@ export function Notice() {
     return () => clearTimeout(timer);
   }, [notice]);
   return html`
-    <div id="notice" role="status">${notice && html`
+    <div id="notice" role="status">${
+      notice &&
+      html`
       <p>${sentence(notice.text)}</p>
       ${notice.undo && html`<button type="button" onClick=${notice.undo}>Undo</button>`}
-      <button type="button" onClick=${() => setNotice(null)}>Close</button>`}
+      <button type="button" onClick=${() => setNotice(null)}>Close</button>`
+    }
     </div>`;
 }
