@@ -63,6 +63,21 @@ class DnsChallengeIT {
     }
 
     @Test
+    void hostsUnderAConfiguredWildcardAreNeverOrdered() throws Exception {
+        Knot knot = new Knot("127.0.0.1", Ports.any());
+        knot.start(rig, List.of(), directory);
+        // Knot has no zone example.org, so that order fails.
+        Admin admin = start(acme(
+                        knot.port(), knot.port(), provider(knot), "a.example.com", "a.example.org", "example.com")
+                .replace("\"challenge\"", "\"wildcards\": [\"*.example.com\", \"*.example.org\"], \"challenge\""));
+
+        awaitCertificates(admin, "example.com", "*.example.com");
+
+        assertThat(admin.status().path("certificates").findValuesAsText("name"))
+                .containsExactlyInAnyOrder("example.com", "*.example.com", "*.example.org");
+    }
+
+    @Test
     void theRecordIsRemovedAfterAFailure() throws Exception {
         Knot knot = new Knot("127.0.0.1", Ports.any());
         Dig dig = knot.start(rig, List.of(), directory);

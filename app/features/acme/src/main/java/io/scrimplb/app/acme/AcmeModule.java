@@ -34,6 +34,7 @@ public final class AcmeModule implements FeatureModule {
         LoadBalancerConfig started = balancer.settings();
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
+                AcmeConfig.of(started)::wildcards,
                 tls -> new AcmeService(
                         AcmeSettings.of(AcmeConfig.of(started), tls, () -> challenges(balancer)),
                         balancer.certificates(),

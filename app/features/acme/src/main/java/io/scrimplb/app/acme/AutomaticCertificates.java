@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.order.AcmeService;
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -10,6 +11,7 @@ import io.scrimplb.app.routing.balancer.BalancerExtension;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class AutomaticCertificates implements Feature, BalancerExtension {
     private final Supplier<TlsConfig> tls;
     private final Function<TlsConfig, Feature> factory;
+    private final Supplier<List<String>> wildcards;
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
 
@@ -42,12 +45,18 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
 
     /**
      * @param tls supplies the current settings; must not block
+     * @param wildcards supplies {@code acme.wildcards}; must not block
      * @param factory creates the {@link AcmeService}. The result type is {@code Feature} so that the JVM does not load
      *     the service class until it is needed
      * @param replacing whether this process is taking over the clients of another process
      */
-    AutomaticCertificates(Supplier<TlsConfig> tls, Function<TlsConfig, Feature> factory, boolean replacing) {
+    AutomaticCertificates(
+            Supplier<TlsConfig> tls,
+            Supplier<List<String>> wildcards,
+            Function<TlsConfig, Feature> factory,
+            boolean replacing) {
         this.tls = tls;
+        this.wildcards = wildcards;
         this.factory = factory;
         this.replacing = replacing;
     }
@@ -111,9 +120,18 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
             hosts = now;
             AcmeService running = service;
             if (running != null) {
-                running.held(isOn() ? now : Map.of());
+                running.held(isOn() ? withWildcards(now) : Map.of());
             }
         }
+    }
+
+    /** A covered host is left out even while the order for its wildcard fails, because a CA publishes every name. */
+    private Map<String, Claims> withWildcards(Map<String, Claims> served) {
+        List<String> configured = wildcards.get();
+        Map<String, Claims> wanted = new HashMap<>(served);
+        wanted.keySet().removeIf(host -> configured.contains(CertificateNames.wildcard(host)));
+        configured.forEach(wildcard -> wanted.put(wildcard, Claims.UNLIMITED));
+        return wanted;
     }
 
     @Override

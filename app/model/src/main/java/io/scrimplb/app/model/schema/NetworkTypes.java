@@ -1,6 +1,7 @@
 package io.scrimplb.app.model.schema;
 
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
@@ -109,6 +110,14 @@ public final class NetworkTypes {
         }
         return name;
     });
+
+    /** The names of wildcard certificates, such as {@code *.example.com}. */
+    public static final ListType<String> WILDCARDS = new ListType<>("wildcards", new ScalarType<>("wildcard", text -> {
+        if (!text.matches("\\*\\.[^.]+\\..+")) {
+            throw new BadValueException("must be a wildcard such as *.example.com, not " + QuotedText.quote(text));
+        }
+        return domain(text);
+    }));
 
     /** A host name with an optional port, for the {@code Host} header. */
     public static final ScalarType<String> HOST_HEADER = new ScalarType<>("host name", text -> {

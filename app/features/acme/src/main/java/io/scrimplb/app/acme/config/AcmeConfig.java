@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -22,6 +23,7 @@ import java.util.Optional;
  * @param httpPort the port to which the CA connects for HTTP-01, from 1 to 65535
  * @param externalAccount the credentials for a CA that requires external account binding
  * @param profile the certificate profile to order; empty for the CA's default
+ * @param wildcards the wildcard certificates to order in place of the hosts that they cover
  */
 public record AcmeConfig(
         Optional<String> email,
@@ -34,7 +36,8 @@ public record AcmeConfig(
         boolean check,
         int httpPort,
         Optional<ExternalAccount> externalAccount,
-        Optional<String> profile)
+        Optional<String> profile,
+        List<String> wildcards)
         implements RoutingHints {
     /**
      * Returns the {@code acme} section of the configuration file, or default settings if there is none. A missing
@@ -54,7 +57,8 @@ public record AcmeConfig(
                         true,
                         80,
                         Optional.empty(),
-                        Optional.empty()));
+                        Optional.empty(),
+                        List.of()));
     }
 
     @Override

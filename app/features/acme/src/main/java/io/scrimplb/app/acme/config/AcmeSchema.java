@@ -105,10 +105,16 @@ public final class AcmeSchema implements ConfigSection {
             "Certificate profile to order, such as 'tlsserver' or 'shortlived'. IP addresses always use"
                     + " 'shortlived' if the CA offers it. Default: the CA chooses.");
 
+    private static final Key<List<String>> WILDCARDS = Key.of(
+            "wildcards",
+            NetworkTypes.WILDCARDS,
+            "Wildcard certificates to order, such as *.example.com. The hosts that they cover get no certificate of"
+                    + " their own, so their names stay out of the public certificate logs.");
     private static final Key<Values> ACME = Key.of(
             "acme",
             ObjectType.optional(
-                    EMAIL, TERMS, DIRECTORY, CA, PRIVATE, EAB, PROFILE, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT),
+                    EMAIL, TERMS, DIRECTORY, CA, PRIVATE, EAB, PROFILE, WILDCARDS, DNS, DNS_HOOK, CHALLENGE, CHECK,
+                    HTTP_PORT),
             "Orders certificates automatically, from Let's Encrypt by default. Changing these settings requires a"
                     + " restart.");
 
@@ -206,7 +212,8 @@ public final class AcmeSchema implements ConfigSection {
                 acme.need(CHECK),
                 acme.need(HTTP_PORT),
                 acme.find(EAB).map(eab -> new AcmeConfig.ExternalAccount(eab.need(KEY_ID), eab.need(HMAC_KEY))),
-                acme.find(PROFILE));
+                acme.find(PROFILE),
+                acme.need(WILDCARDS));
     }
 
     /** Converts a key in either Base64 alphabet to base64url. The error message never quotes the key. */

@@ -216,7 +216,8 @@ class WantedCertificatesTest {
                 true,
                 80,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                List.of());
 
         assertThat(AcmeSettings.canOrderLocal(acme, "nas.lan")).isEqualTo(expected);
     }
