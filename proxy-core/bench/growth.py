@@ -86,7 +86,7 @@ class Fleet:
         own = {"store": store, "limits": {"memory": memory}}
         balancer = {**common, "port": _CLUSTER, "admin-address": f"127.0.0.1:{_ADMIN}"}
         file = self._write("lb.json", {**balancer, "load-balancer-config": own})
-        migrate = ["store", "migrate", "--owner", "postgres", "-c", str(file)]
+        migrate = ["config", "store", "migrate", "--owner", "postgres", "-c", str(file)]
         _run([java, "-XX:TieredStopAtLevel=1", "-jar", str(jar), *migrate], {"PGPASSWORD": "unused"})
         content = f"""'{{"addresses": ["127.0.0.1:{_ORIGIN}"], "domains": ["app-' || n || '.example.com"]}}'"""
         rows = f"SELECT 'static-backends', 'app-' || n, ({content})::jsonb FROM generate_series(2, {self._size}) n"

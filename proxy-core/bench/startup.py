@@ -21,7 +21,7 @@ from report import markdown, spread
 from scenarios import HOST
 
 _SCRIPTS = Path(__file__).resolve().parents[2] / "app" / "dist"
-_COMMANDS = ("status", "list", "validate", "add blog=9,blog.example.com@{port}")
+_COMMANDS = ("status", "show", "config validate", "add blog=9,blog.example.com@{port}")
 
 
 class _Installation:

@@ -73,7 +73,7 @@ check_one_command() {
   [[ $(on host id -nG scrimplb) != *www-data* ]] || fail "--help has granted the group of php-fpm"
   quietly as_admin host sudo scrimp add shop=/var/www/shop,shop.example.com --php
   quietly on host test -f /etc/scrimplb/apps.d/shop.yaml
-  quietly as_admin host sudo scrimp validate
+  quietly as_admin host sudo scrimp config validate
   check_all_sites "after one command"
 }
 

@@ -184,8 +184,8 @@ check_closed() {
 # an admin token, and HTTPS. Its only application is its own admin address, which it must refuse.
 check_features() {
   cat >"$work/scrimp.yaml" <<END
-cluster-secret: "$(engine run --rm --network none scrimp-lb secret)"
-admin-token: "$(engine run --rm --network none scrimp-lb secret)"
+cluster-secret: "$(engine run --rm --network none scrimp-lb config secret)"
+admin-token: "$(engine run --rm --network none scrimp-lb config secret)"
 load-balancer-config:
   static-backends: [{ name: admin, addresses: ["127.0.0.1:9494"], listen-port: 443 }]
 END

@@ -101,7 +101,7 @@ check_open_cluster() {
 
   # As debian.md tells it.
   rm "$(config environment)"
-  quietly on server sh -c 'umask 077; echo "SCRIMP_CLUSTER_SECRET=$(scrimp secret)" >>/etc/scrimplb/environment.lb'
+  quietly on server sh -c 'umask 077; echo "SCRIMP_CLUSTER_SECRET=$(scrimp config secret)" >>/etc/scrimplb/environment.lb'
   quietly on server systemctl restart scrimplb
   await "an answer of the closed cluster" prints Hello get "$site/"
   has "a token" scrimp-token- "$(as_admin server sudo scrimp token create 2>&1)"

@@ -283,7 +283,7 @@ check_applications_directory() {
   on server sh -ec 'mkdir /srv/site; printf Hello >/srv/site/index.html
     umask 077; echo "{files: /srv/site, listen-port: 8702}" >/etc/scrimplb/apps.d/site.yaml'
   await "a directory in /srv, from a file that root has written" prints Hello get "$site:8702/"
-  quietly as_admin server sudo scrimp validate
+  quietly as_admin server sudo scrimp config validate
   quietly as_admin server sudo scrimp add site --header 'X-Frame-Options: DENY'
   has "the file of root after 'scrimp add'" X-Frame-Options "$(cat "$(config apps.d/site.yaml)")"
   same "permissions of a file that the service has written" 640 "$(on server stat -c %a /etc/scrimplb/apps.d/old.yaml)"

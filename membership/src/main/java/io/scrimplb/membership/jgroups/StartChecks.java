@@ -11,7 +11,7 @@ import org.jgroups.util.Util;
 /** Checks the bind address and the host name of this machine before the cluster starts. */
 final class StartChecks {
     private static final String NEEDS_SECRET =
-            "a public address needs a cluster-secret (generate one with 'scrimp secret'); set the secret on all"
+            "a public address needs a cluster-secret (generate one with 'scrimp config secret'); set the secret on all"
                     + " members, or bind a loopback or private address (such as a VPN address)";
 
     /** A host name lookup that takes at least this long causes a warning. */

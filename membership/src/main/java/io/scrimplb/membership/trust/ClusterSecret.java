@@ -46,7 +46,7 @@ public final class ClusterSecret {
     private static final int RANDOM_CHARS = 26;
     private static final int BODY_CHARS = RANDOM_CHARS + CheckedBase32.CHECK_CHARS;
     private static final int MAX_CHARS = 1024;
-    private static final String CURE = "; generate a strong secret with 'scrimp secret'";
+    private static final String CURE = "; generate a strong secret with 'scrimp config secret'";
 
     private final String text;
     private final boolean generated;
@@ -106,8 +106,8 @@ public final class ClusterSecret {
         // Text with a valid checksum or with our prefix is probably a generated secret that was mistyped. Reject it
         // rather than treat it as a passphrase chosen by the user.
         if (body.isPresent() || resemblesPrefix(lower)) {
-            throw refused("it contains a typing error; copy the exact output of 'scrimp secret', which is " + PREFIX
-                    + " and " + BODY_CHARS + " characters");
+            throw refused("it contains a typing error; copy the exact output of 'scrimp config secret', which is "
+                    + PREFIX + " and " + BODY_CHARS + " characters");
         }
         String own = Normalizer.normalize(stripped, Normalizer.Form.NFC);
         Optional<String> weakness = SecretStrength.weakness(own);

@@ -27,7 +27,7 @@ class BindTest extends ClusterTest {
                 .satisfies(e -> {
                     assertThat(e.reason()).isEqualTo(Reason.ADDRESS_REFUSED);
                     assertThat(e.getMessage())
-                            .contains("needs a cluster-secret (generate one with 'scrimp secret')")
+                            .contains("needs a cluster-secret (generate one with 'scrimp config secret')")
                             .doesNotContain("\n");
                 });
     }

@@ -99,7 +99,7 @@ class ClusterSecretTest {
         assertThatThrownBy(() -> ClusterSecret.parse(text, false))
                 .isInstanceOf(SecretException.class)
                 .hasMessageStartingWith("cluster-secret: it is weak")
-                .hasMessageContaining("scrimp secret")
+                .hasMessageContaining("scrimp config secret")
                 .hasMessageContaining("allow-weak-secret")
                 .hasMessageNotContaining(text);
         assertThat(ClusterSecret.parse(text, true).reveal()).isEqualTo(text);

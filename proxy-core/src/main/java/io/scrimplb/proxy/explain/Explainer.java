@@ -74,8 +74,8 @@ public final class Explainer {
     }
 
     private static void adviseUnban(InetAddress client, ExplanationBuilder steps) {
-        steps.advise(
-                List.of("'scrimp bans " + client.getHostAddress() + "' shows the ban, and 'scrimp unban' lifts it."));
+        steps.advise(List.of("'scrimp ban --list " + client.getHostAddress()
+                + "' shows the ban, and 'scrimp ban --undo' lifts it."));
     }
 
     /** Explains a connection that is relayed without being parsed. */

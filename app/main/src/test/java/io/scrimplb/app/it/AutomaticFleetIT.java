@@ -171,7 +171,8 @@ class AutomaticFleetIT {
         rig.closing(bought);
         dig = new Dig(fabric.on("client"), VIRTUAL, 53);
         database = PostgresServer.create(rig, fabric.on("data"));
-        Scrimp migration = rig.scrimp("store", "migrate", "--owner", "scrimp_owner", "-c", config("plain", ""))
+        Scrimp migration = rig.scrimp(
+                        "config", "store", "migrate", "--owner", "scrimp_owner", "-c", config("plain", ""))
                 .environment("PGPASSWORD", PostgresServer.PASSWORD)
                 .under(fabric.on("data"))
                 .run();

@@ -49,9 +49,9 @@ class BanIT {
         Site.Balancer again = site.again(two);
         again.admin().awaitStarted(again.process());
 
-        run(again, "{\"address\":\"127.0.0.1\"", "bans", "--json");
+        run(again, "{\"address\":\"127.0.0.1\"", "ban", "--list", "--json");
         assertThat(serves(port)).isFalse();
-        run(again, "provisional: saved on 1 of 2", "unban", "127.0.0.1");
+        run(again, "provisional: saved on 1 of 2", "ban", "--undo", "127.0.0.1");
         Waiting.until("it serves the client again", () -> serves(port));
     }
 

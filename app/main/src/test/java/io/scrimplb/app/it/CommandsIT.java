@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -15,26 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The commands for operators, on a fleet with faults that operators know. */
 @Tag(Part.NETWORK)
 class CommandsIT {
-    /** Runs a command in a terminal, presses q once it shows a table, and tells whether the terminal is as before. */
-    private static final String IN_A_TERMINAL = """
-            import os, pty, sys, termios
-            pid, terminal = pty.fork()
-            if pid == 0:
-                os.execv(sys.argv[1], sys.argv[1:])
-            before = termios.tcgetattr(terminal)
-            text = b''
-            while b'APPLICATION' not in text:
-                text += os.read(terminal, 65536)
-            changed = termios.tcgetattr(terminal) != before
-            os.write(terminal, b'q')
-            try:
-                while True:
-                    text += os.read(terminal, 65536)
-            except OSError:
-                pass
-            print('exit', os.waitpid(pid, 0)[1], 'taken', changed, 'restored', termios.tcgetattr(terminal) == before)
-            print('left', text.endswith(b'\\x1b[?1049l'))
-            """;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -89,22 +68,11 @@ class CommandsIT {
                                         "No certificate covers blog.example.com, shop.example.com",
                                         "Add a certificate"));
 
-        assertThat(fabric.output("one", terminal("top"))).contains("exit 0 taken True restored True", "left True");
-
         Scrimp drain = launch("one", "drain", "--backend", "web", "--wait").run();
         assertThat(drain.awaitExit()).isZero();
         assertThat(drain.stdout()).contains("draining: web (saved on 2 of 2)").endsWith("drained: web");
         assertThat(launch("two", "status").run().stdout())
                 .anyMatch(line -> line.startsWith("- error: blog is down: web:8081 was taken out of service"));
-    }
-
-    private static String[] terminal(String command) {
-        List<String> line = new ArrayList<>(
-                List.of("python3", "-c", IN_A_TERMINAL, Rig.thisJava().toString()));
-        line.addAll(Rig.SMALL_JVM);
-        line.addAll(ClassArchive.OPTIONS);
-        line.addAll(List.of("-jar", Rig.jar().toString(), command));
-        return line.toArray(String[]::new);
     }
 
     private Rig.Launch launch(String host, String... arguments) {

@@ -88,9 +88,9 @@ final class DatabaseBalancer {
         return Objects.requireNonNull(process);
     }
 
-    /** Runs {@code scrimp store} on its machine, with only those parts of Java that the container image has. */
+    /** Runs {@code scrimp config store} on its machine, with only those parts of Java that the container image has. */
     Scrimp storeCommand(String arguments) throws IOException, InterruptedException {
-        List<String> words = new ArrayList<>(List.of(("store " + arguments).split(" ", -1)));
+        List<String> words = new ArrayList<>(List.of(("config store " + arguments).split(" ", -1)));
         List<String> modules = Files.readAllLines(Path.of("dist/docker/java-modules")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .toList();

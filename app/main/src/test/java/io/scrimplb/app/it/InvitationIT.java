@@ -93,7 +93,7 @@ class InvitationIT {
                 Waiting.promptly("vps is out", () -> !isServed("lb1", "vps")));
         running.get("vps backend").awaitLog("was revoked");
 
-        assertThat(command("lb1", "secret", "rotate"))
+        assertThat(command("lb1", "config", "secret", "rotate"))
                 .contains("These members use it", "home")
                 .doesNotContain("stay disconnected", "are offline");
         // The connections of a member that had not changed would end by then.
@@ -129,7 +129,8 @@ class InvitationIT {
         stop("lb1 lb");
         stop("web backend");
         command("lb2", "revoke", "guest");
-        assertThat(command("lb2", "secret", "rotate")).containsPattern("offline and will get the new secret.*web");
+        assertThat(command("lb2", "config", "secret", "rotate"))
+                .containsPattern("offline and will get the new secret.*web");
         start("lb1", "lb");
         backend("web");
         served("lb1", "web");

@@ -56,11 +56,11 @@ class LocalCaIT {
                         file,
                         "blog=3000,blog.localhost,localhost,nas.home.arpa,*.apps.lan,*.internal,*.localhost")
                 .under(home));
-        assertThat(added).containsOnlyOnce(acme ? "https://blog.localhost" : "run 'scrimp ca'");
+        assertThat(added).containsOnlyOnce(acme ? "https://blog.localhost" : "run 'scrimp certs ca'");
         if (!acme) {
-            lb.awaitLog("to serve local names over HTTPS as well, run 'scrimp ca'");
+            lb.awaitLog("to serve local names over HTTPS as well, run 'scrimp certs ca'");
         }
-        Files.writeString(root(), succeed(rig.scrimp("ca", "-c", file).under(home)));
+        Files.writeString(root(), succeed(rig.scrimp("certs", "ca", "-c", file).under(home)));
 
         for (String host : List.of(
                 "blog.localhost",
@@ -75,12 +75,12 @@ class LocalCaIT {
         assertThat(curl(home, "https://blog.localhost")).doesNotContainIgnoringCase("strict-transport-security");
         assertThat(curl(home, "http://blog.localhost")).startsWith(acme ? "HTTP/1.1 301" : "HTTP/1.1 200");
         assertThat(succeed(rig.scrimp("add", "-c", file, "wiki=3000,wiki.lan").under(home)))
-                .doesNotContain("scrimp ca")
+                .doesNotContain("scrimp certs ca")
                 .contains("wiki is served at https://wiki.lan/" + (acme ? "\n" : ", http://wiki.lan/"));
         List<String> terminal = new ArrayList<>(home);
         terminal.addAll(List.of("bash", "-c", "exec script -qec \"${*@Q}\" /dev/null", "bash"));
         assertThat(succeed(rig.scrimp("add", "-c", file, "nas=3000,nas.lan").under(terminal)))
-                .contains("If clients do not trust the certificate for a local name, run 'scrimp ca'");
+                .contains("If clients do not trust the certificate for a local name, run 'scrimp certs ca'");
         String status = succeed(rig.scrimp("status", "--json", "-c", file).under(home));
         assertThat(new ObjectMapper().readTree(status).get("problems")).isEmpty();
         succeed(rig.scrimp("doctor", "-c", file).under(home));
@@ -97,25 +97,25 @@ class LocalCaIT {
     @Tag(Part.PROGRAMS)
     void anotherLoadBalancerKeepsTheRootThroughARotationAndARestart() throws Exception {
         Site site = new Site(rig, directory);
-        String secret = succeed(rig.scrimp("secret")).strip();
+        String secret = succeed(rig.scrimp("config", "secret")).strip();
         Site.Balancer first = site.balancer(config -> secure(config, secret, "first"));
-        String root = command(first, "ca");
+        String root = command(first, "certs", "ca");
         Site.Balancer second = site.balancer(config -> secure(config, secret, "second"));
         Path copy = directory.resolve("second").resolve(ROOT_FILE);
         Waiting.until("the second load balancer has saved the root", () -> Files.exists(copy));
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(copy)))
                 .isEqualTo("rw-------");
 
-        command(first, "secret", "rotate");
-        assertThat(command(second, "ca")).isEqualTo(root);
-        String replaced = command(first, "ca", "--replace");
+        command(first, "config", "secret", "rotate");
+        assertThat(command(second, "certs", "ca")).isEqualTo(root);
+        String replaced = command(first, "certs", "ca", "--replace");
         Waiting.until("the new root has arrived", () -> Files.readString(copy).contains("retired"));
         for (Site.Balancer balancer : List.of(first, second)) {
             balancer.process().term();
             balancer.process().awaitExit();
         }
         second.admin().awaitStarted(site.again(second).process());
-        assertThat(command(second, "ca")).isEqualTo(replaced).isNotEqualTo(root);
+        assertThat(command(second, "certs", "ca")).isEqualTo(replaced).isNotEqualTo(root);
     }
 
     private void secure(ObjectNode config, String secret, String state) {
@@ -142,7 +142,7 @@ class LocalCaIT {
                     .putPOJO("domains", List.of("blog.localhost", "*.localhost", "*.home.arpa"))
                     .put("addresses", "127.0.0.1:" + blog.port());
         });
-        Files.writeString(root(), command(balancer, "ca"));
+        Files.writeString(root(), command(balancer, "certs", "ca"));
         String url = "https://blog.localhost:" + port;
         Waiting.until("curl accepts the certificate", () -> curl(List.of(), url).endsWith("blog"));
         assertThat(run("openssl x509 -in root.crt -noout -text")).contains("Name Constraints: critical");

@@ -54,7 +54,8 @@ class MistakesIT {
         assertThat(onlyComplaint(lb, CONFIGURATION))
                 .startsWith(place)
                 .contains("push-perod", "did you mean", "push-period");
-        Scrimp validate = rig.scrimp("validate", "-c", file.toString()).run();
+        Scrimp validate =
+                rig.scrimp("config", "validate", "-c", file.toString()).run();
         assertThat(onlyComplaint(validate, CONFIGURATION)).startsWith(place);
     }
 

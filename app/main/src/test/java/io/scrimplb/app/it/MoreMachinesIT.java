@@ -200,11 +200,15 @@ class MoreMachinesIT {
         assertThat(answers()).containsExactly("old");
 
         String address = "--admin-address=127.0.0.1:" + admin.port();
-        assertThat(rig.scrimp("promote", address, "shop", "2.0.0").start().awaitExit())
+        assertThat(rig.scrimp("deploy", address, "shop", "--promote", "--version", "2.0.0")
+                        .start()
+                        .awaitExit())
                 .isZero();
         Waiting.until("only the new version serves", () -> answers().equals(Set.of("new")));
 
-        assertThat(rig.scrimp("rollback", address, "shop", "2.0.0").start().awaitExit())
+        assertThat(rig.scrimp("deploy", address, "shop", "--rollback", "--version", "2.0.0")
+                        .start()
+                        .awaitExit())
                 .isZero();
         Waiting.until("only the old version serves", () -> answers().equals(Set.of("old")));
     }

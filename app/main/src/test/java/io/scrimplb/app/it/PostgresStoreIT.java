@@ -60,7 +60,7 @@ class PostgresStoreIT {
     void nothingThatPeopleWriteHarmsTheLoadBalancer() throws Exception {
         database = PostgresServer.create(rig);
         store = start("first");
-        awaitProblem(store, "run 'scrimp store migrate'");
+        awaitProblem(store, "run 'scrimp config store migrate'");
         try (Connection owner = open("scrimp_owner")) {
             assertThat(Migrations.apply(owner, "scrimp")).isZero();
             assertThat(Migrations.apply(owner, "scrimp")).isEqualTo(Migrations.LATEST);

@@ -30,7 +30,7 @@ class SecretsIT {
 
     @Test
     void neitherLogNorStatusNorMetricsNorCommandLineShowsThem() throws Exception {
-        String secret = onlyLine(rig.scrimp("secret").run());
+        String secret = onlyLine(rig.scrimp("config", "secret").run());
         Path key = Files.writeString(directory.resolve("secret.json"), "{\"cluster-secret\": \"" + secret + "\"}");
         String token = onlyLine(
                 rig.scrimp("token", "create", "-c", key.toString(), "--domains", "*.test", "--ports", "1-65535")

@@ -101,7 +101,7 @@ class SmallProcessesIT {
         Path file = Files.writeString(
                 directory.resolve("scrimp.yaml"), "backend-config: {application-config-dir: " + applications + "}");
 
-        Scrimp command = rig.scrimp("validate", "-c", file.toString())
+        Scrimp command = rig.scrimp("config", "validate", "-c", file.toString())
                 .jvm(options("backend", log))
                 .run();
 

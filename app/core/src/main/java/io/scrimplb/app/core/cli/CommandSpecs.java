@@ -159,4 +159,18 @@ public final class CommandSpecs {
         spec.addOption(option);
         return option;
     }
+
+    /**
+     * Call this from a command's action to check its flags.
+     *
+     * @throws ParameterException if {@code flag} was given together with one of {@code others}
+     */
+    public static void refuseTogether(CommandSpec spec, String flag, String... others) {
+        var given = spec.commandLine().getParseResult();
+        for (String other : others) {
+            if (given.hasMatchedOption(flag) && given.hasMatchedOption(other)) {
+                throw new ParameterException(spec.commandLine(), flag + " and " + other + " cannot be used together");
+            }
+        }
+    }
 }

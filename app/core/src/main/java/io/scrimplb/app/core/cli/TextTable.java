@@ -5,8 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Formats a table for a terminal. Each column is as wide as its longest cell, and lines are truncated to the terminal
- * width. Not thread-safe.
+ * Formats a table for a terminal. Each column is as wide as its longest cell. Not thread-safe.
  */
 public final class TextTable {
     private static final String GAP = "  ";
@@ -36,12 +35,8 @@ public final class TextTable {
         return this;
     }
 
-    /**
-     * Returns the header line followed by the rows.
-     *
-     * @param width the terminal width; longer lines are truncated
-     */
-    public List<String> lines(int width) {
+    /** Returns the header line followed by the rows. */
+    public List<String> lines() {
         int[] widths = new int[titles.length];
         for (int column = 0; column < titles.length; column++) {
             widths[column] = titles[column].strip().length();
@@ -50,19 +45,19 @@ public final class TextTable {
             }
         }
         List<String> lines = new ArrayList<>();
-        lines.add(line(Arrays.stream(titles).map(String::strip).toArray(String[]::new), widths, width));
-        rows.forEach(row -> lines.add(line(row, widths, width)));
+        lines.add(line(Arrays.stream(titles).map(String::strip).toArray(String[]::new), widths));
+        rows.forEach(row -> lines.add(line(row, widths)));
         return lines;
     }
 
-    private String line(String[] cells, int[] widths, int width) {
+    private String line(String[] cells, int[] widths) {
         StringBuilder line = new StringBuilder();
         for (int column = 0; column < cells.length; column++) {
             String space = " ".repeat(widths[column] - cells[column].length());
             boolean right = titles[column].startsWith(" ");
             line.append(column == 0 ? "" : GAP).append(right ? space + cells[column] : cells[column] + space);
         }
-        return cut(line.toString().stripTrailing(), width);
+        return line.toString().stripTrailing();
     }
 
     /** Truncates the text with an ellipsis if it is longer than {@code width}. */

@@ -41,7 +41,7 @@ public record ClusterConfig(
     /** The warning about a cluster without a secret, shown in the log, status and console. */
     public static final String OPEN_WARNING =
             "this cluster is open: anyone who can reach its cluster port can join and take over any"
-                    + " domain; set the same cluster-secret on all members ('scrimp secret' prints one)";
+                    + " domain; set the same cluster-secret on all members ('scrimp config secret' prints one)";
 
     private static String set(Optional<?> value) {
         return value.isPresent() ? "set" : "none";

@@ -317,7 +317,7 @@ public final class ConfigChecks {
                     ScrimpSchema.ADMIN_TOKEN,
                     "is a client token from 'scrimp token create', which the server accepts without any"
                             + " configuration; remove this key. If you also want a fixed token with full access,"
-                            + " set this key to the output of 'scrimp secret'");
+                            + " set this key to the output of 'scrimp config secret'");
         }
         Optional<HostPort> address = root.find(ScrimpSchema.ADMIN_ADDRESS).flatMap(given -> given);
         if (address.isPresent()
@@ -343,12 +343,13 @@ public final class ConfigChecks {
         }
         values.find(key)
                 .filter(address -> !address.isAnyLocalAddress() && !PrivateAddresses.isPrivate(address))
-                .ifPresent(address -> problems.add(
-                        values,
-                        key,
-                        address.getHostAddress()
-                                + " is a public address, and without a cluster secret anybody could join: set"
-                                + " cluster-secret ('scrimp secret' prints one), or use a private or VPN address"));
+                .ifPresent(
+                        address -> problems.add(
+                                values,
+                                key,
+                                address.getHostAddress()
+                                        + " is a public address, and without a cluster secret anybody could join: set"
+                                        + " cluster-secret ('scrimp config secret' prints one), or use a private or VPN address"));
     }
 
     private void checkSections(Place place, Values root, ConfigSchema schema) {

@@ -75,7 +75,7 @@ public final class SecretChecks {
                             backend,
                             ScrimpSchema.TUNNEL,
                             "needs cluster-secret or join-token, because otherwise anyone could pose as"
-                                    + " a load balancer and reach this machine through the tunnel; 'scrimp secret'"
+                                    + " a load balancer and reach this machine through the tunnel; 'scrimp config secret'"
                                     + " prints a secret for all members"));
         }
         if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {

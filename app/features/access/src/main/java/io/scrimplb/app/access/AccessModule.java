@@ -6,7 +6,7 @@ import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.access.auth.AuthContext;
 import io.scrimplb.app.access.auth.oidc.Logouts;
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.access.cli.BanCommands;
+import io.scrimplb.app.access.cli.BanCommand;
 import io.scrimplb.app.access.cli.ConsoleCommand;
 import io.scrimplb.app.access.cli.HashPasswordCommand;
 import io.scrimplb.app.access.config.AutoBanSchema;
@@ -37,7 +37,7 @@ public final class AccessModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("hash-password", "console", "ban", "unban", "bans");
+        return List.of("hash-password", "console", "ban");
     }
 
     @Override
@@ -45,9 +45,7 @@ public final class AccessModule implements FeatureModule {
         return switch (name) {
             case "hash-password" -> new HashPasswordCommand(context).spec();
             case "console" -> new ConsoleCommand(context).spec();
-            case "ban" -> new BanCommands(context).ban();
-            case "unban" -> new BanCommands(context).unban();
-            case "bans" -> new BanCommands(context).list();
+            case "ban" -> new BanCommand(context).spec();
             default -> FeatureModule.super.command(name, context);
         };
     }

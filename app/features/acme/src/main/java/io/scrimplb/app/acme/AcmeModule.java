@@ -57,7 +57,7 @@ public final class AcmeModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("ca");
+        return List.of("certs ca");
     }
 
     @Override

@@ -13,11 +13,11 @@ import java.util.Base64;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp ca} prints the root certificate on standard output, and the instructions on standard error. */
+/** {@code scrimp certs ca} prints the root certificate on standard output, and the instructions on standard error. */
 record CaCommand(CommandContext context) {
     private static final String INSTRUCTIONS = """
             This root is valid only for local names, such as blog.localhost and nas.lan.
-            Save it with 'scrimp ca > scrimp.crt', and trust it on each client:
+            Save it with 'scrimp certs ca > scrimp.crt', and trust it on each client:
               Debian, Ubuntu   sudo cp scrimp.crt /usr/local/share/ca-certificates/ && sudo update-ca-certificates
               Fedora, Arch     sudo trust anchor scrimp.crt
               macOS            sudo security add-trusted-cert -d -k /Library/Keychains/System.keychain scrimp.crt
@@ -34,7 +34,7 @@ record CaCommand(CommandContext context) {
                 "ca",
                 "Prints the root certificate for local names, and how to trust it.",
                 "",
-                "Example:  scrimp ca > scrimp.crt",
+                "Example:  scrimp certs ca > scrimp.crt",
                 "",
                 "The root is created if there is none. From then on, names such as blog.localhost",
                 "and nas.lan are served over HTTPS, even without --acme.");

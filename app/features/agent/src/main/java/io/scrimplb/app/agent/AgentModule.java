@@ -10,7 +10,6 @@ import io.scrimplb.app.agent.cli.DefinitionCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
 import io.scrimplb.app.agent.cli.MaintenanceCommand;
-import io.scrimplb.app.agent.cli.VersionCommands;
 import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
@@ -33,19 +32,7 @@ public final class AgentModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of(
-                "add",
-                "edit",
-                "list",
-                "show",
-                "maintenance",
-                "remove",
-                "confirm",
-                "reload",
-                "deploy",
-                "drain",
-                "promote",
-                "rollback");
+        return List.of("add", "edit", "show", "maintenance", "remove", "confirm", "reload", "deploy", "drain");
     }
 
     @Override
@@ -53,7 +40,7 @@ public final class AgentModule implements FeatureModule {
         return switch (name) {
             case "add" -> new ApplicationCommands(context).add();
             case "edit" -> new ApplicationCommands(context).edit();
-            case "list" -> new DefinitionCommands(context).list();
+
             case "show" -> new DefinitionCommands(context).show();
             case "maintenance" -> new MaintenanceCommand(context).spec();
             case "remove" -> new ApplicationCommands(context).remove();
@@ -61,8 +48,7 @@ public final class AgentModule implements FeatureModule {
             case "reload" -> new ApplicationCommands(context).reload();
             case "deploy" -> new DeployCommand(context).spec();
             case "drain" -> new DrainCommand(context).spec();
-            case "promote" -> new VersionCommands(context).promote();
-            case "rollback" -> new VersionCommands(context).rollback();
+
             default -> FeatureModule.super.command(name, context);
         };
     }

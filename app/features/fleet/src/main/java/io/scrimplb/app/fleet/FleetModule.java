@@ -45,14 +45,14 @@ public final class FleetModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("orchestrator", "store");
+        return List.of("orchestrator", "config store");
     }
 
     @Override
     public CommandSpec command(String name, CommandContext context) {
         return switch (name) {
             case "orchestrator" -> OrchestratorCommand.spec(context);
-            case "store" -> StoreCommand.group(context);
+            case "config store" -> StoreCommand.group(context);
             default -> FeatureModule.super.command(name, context);
         };
     }

@@ -21,10 +21,10 @@ import io.scrimplb.app.monitoring.api.HistoryResources;
 import io.scrimplb.app.monitoring.api.MachineResource;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
+import io.scrimplb.app.monitoring.cli.CertsCommand;
 import io.scrimplb.app.monitoring.cli.DoctorCommand;
 import io.scrimplb.app.monitoring.cli.LogsCommand;
 import io.scrimplb.app.monitoring.cli.StatusCommand;
-import io.scrimplb.app.monitoring.cli.TopCommand;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
 import io.scrimplb.app.monitoring.config.AccessLogSchema;
 import io.scrimplb.app.monitoring.config.AlertConfig;
@@ -77,14 +77,14 @@ public final class MonitoringModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("status", "top", "logs", "doctor");
+        return List.of("status", "certs", "logs", "doctor");
     }
 
     @Override
     public CommandSpec command(String name, CommandContext context) {
         return switch (name) {
             case "status" -> new StatusCommand(context).spec();
-            case "top" -> new TopCommand(context).spec();
+            case "certs" -> new CertsCommand(context).spec();
             case "logs" -> new LogsCommand(context).spec();
             case "doctor" -> new DoctorCommand(context).spec();
             default -> FeatureModule.super.command(name, context);

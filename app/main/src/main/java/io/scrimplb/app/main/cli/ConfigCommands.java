@@ -23,14 +23,14 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Implements {@code scrimp validate} and {@code scrimp config}. */
+/** Implements {@code scrimp config validate}, {@code show} and {@code schema}. */
 record ConfigCommands(CommandContext context) {
     CommandSpec validate() {
         CommandSpec spec = CommandSpecs.create(
                 "validate",
                 "Checks a configuration file and the files that it refers to.\nDoes not start any process.",
                 "",
-                "Example:  scrimp validate -c scrimp.json",
+                "Example:  scrimp config validate -c scrimp.json",
                 "Exits with 0 if the configuration is valid, and with 3 otherwise.");
         ConfigFlags flags = new ConfigFlags(spec);
         return CommandSpecs.runs(spec, () -> {
@@ -38,7 +38,7 @@ record ConfigCommands(CommandContext context) {
             if (found.isEmpty()) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "no configuration file found; specify one with scrimp validate -c FILE");
+                        "no configuration file found; specify one with scrimp config validate -c FILE");
             }
             LoadedConfig config = load(flags.file());
             List<String> notes = new ArrayList<>(config.warnings());

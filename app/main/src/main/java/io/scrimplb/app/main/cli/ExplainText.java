@@ -108,7 +108,9 @@ final class ExplainText {
                             .map(String::valueOf)
                             .orElse(""));
         }
-        Iterator<String> lines = table.lines(COLUMNS - 2).iterator();
+        Iterator<String> lines = table.lines().stream()
+                .map(line -> TextTable.cut(line, COLUMNS - 2))
+                .iterator();
         out.println("  " + lines.next());
         for (Endpoint endpoint : endpoints) {
             out.println("  " + lines.next());

@@ -90,7 +90,7 @@ record MemberCommands(CommandContext context) {
             if (json.getAsBoolean()) {
                 context.out().println(answer.toPrettyString());
             } else {
-                table.apply(answer).lines(Integer.MAX_VALUE).forEach(context.out()::println);
+                table.apply(answer).lines().forEach(context.out()::println);
             }
             return ExitCode.OK;
         });
@@ -126,7 +126,7 @@ record MemberCommands(CommandContext context) {
                 "rotate",
                 "Rotates the cluster secret, and lists members without the new one.",
                 "",
-                "Example:  scrimp secret rotate",
+                "Example:  scrimp config secret rotate",
                 "",
                 "No restart is needed. Machines and listed tokens keep working, but the old",
                 "secret alone no longer grants access. Exit code 1 means that a connected member",

@@ -16,10 +16,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
+import picocli.CommandLine.IExecutionStrategy;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,24 +30,23 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 final class ScrimpProgram {
     private static final String DEBUG_VARIABLE = "SCRIMP_DEBUG";
 
-    /** The headings of {@code --help}, each with its commands. */
+    /** The headings of {@code --help}, each with its commands. Other commands are hidden. */
     private static final List<Map.Entry<String, List<String>>> GROUPS = List.of(
-            Map.entry("Run", List.of("lb", "backend", "demo")),
-            Map.entry("Applications", List.of("add", "list", "show", "edit", "remove", "deploy")),
-            Map.entry("Inspect", List.of("status", "console", "logs", "top", "explain", "doctor")),
-            Map.entry("Machines", List.of("invite", "members", "revoke", "backup", "restore")));
+            Map.entry("Run", List.of("lb", "backend", "orchestrator", "demo")),
+            Map.entry("Applications", List.of("add", "show", "edit", "remove", "deploy", "drain", "maintenance")),
+            Map.entry("Inspect", List.of("status", "console", "logs", "certs", "explain", "doctor")),
+            Map.entry("Access", List.of("invite", "members", "revoke", "token", "ban", "hash-password")),
+            Map.entry("This machine", List.of("config", "reload", "backup", "restore")));
 
     /** The commands that belong to no feature module. */
     private static final List<String> COMMON = List.of(
             "lb",
             "backend",
             "demo",
-            "validate",
             "config",
             "invite",
             "members",
             "revoke",
-            "secret",
             "token",
             "explain",
             "backup",
@@ -81,7 +80,7 @@ final class ScrimpProgram {
 
     int run(String... args) {
         try {
-            return commandLine(args.length == 0 ? "" : args[0]).execute(args);
+            return args.length == 0 ? run("--help") : commandLine(args[0]).execute(args);
         } catch (RuntimeException | Error failure) {
             // picocli catches a command's exceptions, but lets an Error through. A damaged jar can cause such an Error.
             return report(failure);
@@ -97,10 +96,19 @@ final class ScrimpProgram {
         List<String> names = commandNames();
         Callbacks callbacks = new Callbacks();
         CommandSpec top = top(callbacks);
-        if (names.contains(first)) {
-            top.addSubcommand(first, command(first));
-        } else {
-            names.forEach(name -> top.addSubcommand(name, command(name)));
+        List<String> topNames =
+                names.stream().filter(name -> !name.contains(" ")).toList();
+        for (String name : topNames.contains(first) ? List.of(first) : topNames) {
+            CommandSpec command = command(name);
+            command.usageMessage()
+                    .hidden(GROUPS.stream().noneMatch(group -> group.getValue().contains(name)));
+            names.stream()
+                    .filter(other -> other.startsWith(name + " "))
+                    .map(this::command)
+                    .forEach(below -> command.addSubcommand(below.name(), below));
+            top.addSubcommand(name, command);
+        }
+        if (!topNames.contains(first)) {
             top.addSubcommand("help", new CommandLine(new CommandLine.HelpCommand()));
         }
         CommandLine program = new CommandLine(top);
@@ -114,11 +122,24 @@ final class ScrimpProgram {
         program.setExpandAtFiles(!first.equals("deploy"));
         program.setParameterExceptionHandler(new UsageErrors());
         program.setExecutionExceptionHandler(callbacks);
+        program.setExecutionStrategy(callbacks);
         return program;
     }
 
     /** The callbacks for picocli. {@link CommandSpecs} explains why they are not lambdas. */
-    private final class Callbacks implements IExecutionExceptionHandler, IVersionProvider, IHelpSectionRenderer {
+    private final class Callbacks
+            implements IExecutionStrategy, IExecutionExceptionHandler, IVersionProvider, IHelpSectionRenderer {
+
+        /** With {@code --help}, picocli would ignore an unknown command. */
+        @Override
+        public int execute(CommandLine.ParseResult parsed) {
+            if (!parsed.unmatched().isEmpty()) {
+                throw new CommandLine.UnmatchedArgumentException(
+                        parsed.commandSpec().commandLine(), parsed.unmatched());
+            }
+            return new CommandLine.RunLast().execute(parsed);
+        }
+
         @Override
         public int handleExecutionException(Exception failure, CommandLine command, CommandLine.ParseResult parsed) {
             return report(failure);
@@ -139,7 +160,7 @@ final class ScrimpProgram {
         CommandSpec top = CommandSpecs.group(
                 "scrimp",
                 "A load balancer that routes to applications as soon as they announce themselves.",
-                "a command is missing; try 'lb', 'backend', 'add', 'status' or 'demo'",
+                "a command is missing",
                 "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
                 "Another one:  scrimp invite      (prints a command to run on that machine)",
                 "Exit codes:   0 success, 1 failure, 2 usage error, 3 invalid configuration, 4 a port"
@@ -149,32 +170,28 @@ final class ScrimpProgram {
                 .versionHelp(true)
                 .description("Shows the version")
                 .build());
-        top.usageMessage().commandListHeading("%n").footerHeading("%n").width(100);
+        top.usageMessage().commandListHeading("").footerHeading("%n").width(100);
         top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, callbacks);
         return top;
     }
 
-    /**
-     * Formats the command list for {@code --help}. Common commands are grouped and described, and the rest are only
-     * named, so that the list fits on one screen.
-     */
+    /** Formats the command list for {@code --help}. */
     private static String commandList(CommandLine.Help help) {
-        Map<String, CommandLine> others = new TreeMap<>(help.commandSpec().subcommands());
+
         StringBuilder list = new StringBuilder();
         for (Map.Entry<String, List<String>> group : GROUPS) {
             list.append(group.getKey()).append(":\n");
             for (String name : group.getValue()) {
-                CommandLine command = others.remove(name);
+                CommandLine command = help.commandSpec().subcommands().get(name);
                 if (command != null) {
-                    list.append("  %-10s%s\n"
+                    list.append("  %-15s%s\n"
                             .formatted(
                                     name,
                                     command.getCommandSpec().usageMessage().description()[0]));
                 }
             }
         }
-        String more = String.join(", ", others.keySet()).replaceAll("(.{1,80})( |$)", "  $1\n");
-        return list + "More, each with --help:\n" + more;
+        return list.toString();
     }
 
     private static List<String> commandNames() {
@@ -195,22 +212,27 @@ final class ScrimpProgram {
             case "lb" -> new RoleCommands(context).lb();
             case "backend" -> new RoleCommands(context).backend();
             case "demo" -> new RoleCommands(context).demo();
-            case "validate" -> new ConfigCommands(context).validate();
+
             case "config" ->
                 CommandSpecs.group(
                                 "config",
-                                "Shows or changes the configuration.",
-                                "a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config schema'",
+                                "Shows, changes or checks the configuration.",
+                                "a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config validate'",
                                 "",
                                 "Example:  scrimp config show -c scrimp.json")
                         .addSubcommand("show", new ConfigCommands(context).show())
                         .addSubcommand("set", new ConfigSetCommand(context).spec())
-                        .addSubcommand("schema", new ConfigCommands(context).schema());
+                        .addSubcommand("schema", new ConfigCommands(context).schema())
+                        .addSubcommand("validate", new ConfigCommands(context).validate())
+                        .addSubcommand(
+                                "secret",
+                                new SecretCommand(context)
+                                        .spec()
+                                        .addSubcommand("rotate", new MemberCommands(context).rotate()));
             case "invite" -> new InviteCommand(context).spec();
             case "members" -> new MemberCommands(context).members();
             case "revoke" -> new MemberCommands(context).revoke();
-            case "secret" ->
-                new SecretCommand(context).spec().addSubcommand("rotate", new MemberCommands(context).rotate());
+
             case "token" ->
                 CommandSpecs.group(
                                 "token",

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.membership.trust.ClusterSecret;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Implements {@code scrimp secret}, which generates a cluster secret. */
+/** Implements {@code scrimp config secret}, which generates a cluster secret. */
 record SecretCommand(CommandContext context) {
     CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -16,7 +16,7 @@ record SecretCommand(CommandContext context) {
                 "You need this only to set the secret yourself: 'scrimp lb' generates one,",
                 "and 'scrimp invite' adds machines without it.",
                 "",
-                "Example:  scrimp secret > secret.txt",
+                "Example:  scrimp config secret > secret.txt",
                 "          SCRIMP_CLUSTER_SECRET_FILE=secret.txt scrimp lb",
                 "",
                 "Anyone who has the secret can do anything in the cluster. To limit what a",

@@ -25,9 +25,9 @@ public final class TrainingRun {
             "config show --query lb-engine",
             "healthcheck",
             "add training=9,training.localhost",
-            "validate",
+            "config validate",
             "status",
-            "list",
+            "show",
             "show training",
             "members");
 

@@ -28,6 +28,20 @@ final class UsageErrors implements IParameterExceptionHandler {
             --redirect: use 'scrimp add NAME=DOMAIN --redirect URL'
             """;
 
+    /** Replacements for former commands, and for those of other programs, in the form of {@link #ADVICE}. */
+    private static final String COMMAND_ADVICE = """
+            list ls: use 'scrimp show'
+            top: use 'watch scrimp status', or 'scrimp console'
+            promote: use 'scrimp deploy APP --promote'
+            rollback: use 'scrimp deploy APP --rollback'
+            bans: use 'scrimp ban --list'
+            unban: use 'scrimp ban --undo ADDRESS'
+            ca trust: use 'scrimp certs ca'
+            validate: use 'scrimp config validate'
+            secret: use 'scrimp config secret'
+            store: use 'scrimp config store'
+            """;
+
     @Override
     public int handleParseException(ParameterException failure, String[] args) {
         CommandLine command = failure.getCommandLine();
@@ -70,7 +84,10 @@ final class UsageErrors implements IParameterExceptionHandler {
 
     private static String unknownCommand(String word, CommandLine command) {
         return "unknown command '" + clean(word) + "'"
-                + hint(word, command.getSubcommands().keySet());
+                + hint(
+                        word,
+                        command.getParent() == null ? COMMAND_ADVICE : "",
+                        command.getSubcommands().keySet());
     }
 
     private static String unknownFlag(String word, CommandLine command) {
@@ -81,11 +98,11 @@ final class UsageErrors implements IParameterExceptionHandler {
             return "write the flag '" + clean(flag) + "' after the command";
         }
         return "unknown flag '" + clean(flag) + "'"
-                + hint(flag, command.getCommandSpec().optionsMap().keySet());
+                + hint(flag, ADVICE, command.getCommandSpec().optionsMap().keySet());
     }
 
-    private static String hint(String word, Collection<String> known) {
-        return Suggestion.advice(word, ADVICE)
+    private static String hint(String word, String table, Collection<String> known) {
+        return Suggestion.advice(word, table)
                 .map(advice -> "; " + advice)
                 .or(() -> Suggestion.closest(word, known).map(found -> " (did you mean '" + found + "'?)"))
                 .orElse("");

@@ -53,7 +53,7 @@ class BadInputTest {
                 arguments(
                         "{\"bind-address\": \"203.0.113.7\", \"provider\": \"dummy\"}",
                         "1:18 bind-address: 203.0.113.7 is a public address, and without a cluster secret anybody"
-                                + " could join: set cluster-secret ('scrimp secret' prints one), or use a private"
+                                + " could join: set cluster-secret ('scrimp config secret' prints one), or use a private"
                                 + " or VPN address"),
                 arguments(
                         "{\"advertise-address\": \"0.0.0.0\"}",

@@ -18,7 +18,7 @@ import java.util.Set;
 /** Generates the reference page of the configuration from the schemas. It lists each key once, and what one machine needs first. */
 final class ConfigReference {
     private static final String HEAD = GeneratedPage.head("Configuration reference", "the code") + """
-            `scrimp validate -c FILE` checks a file. `scrimp config show` prints each value and where it comes from.
+            `scrimp config validate -c FILE` checks a file. `scrimp config show` prints each value and where it comes from.
 
             Begin with the keys of an [application](#application) and of the [load balancer](#load-balancer-config). The [top level](#top-level) \
             is about the cluster. On a single machine, you can skip [Larger fleets](#larger-fleets).

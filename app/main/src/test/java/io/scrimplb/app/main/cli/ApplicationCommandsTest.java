@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
 class ApplicationCommandsTest {
     private static final String HTTPS_NOTE =
-            "to serve local names over HTTPS as well, run 'scrimp ca' on a load balancer";
+            "to serve local names over HTTPS as well, run 'scrimp certs ca' on a load balancer";
 
     private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
@@ -232,7 +232,7 @@ class ApplicationCommandsTest {
                 filters:
                   - headers: {response: {status: 2xx, set: {A: b}}}
                 """.formatted(site));
-        await().until(() -> scrimp("list").contains("blog"));
+        await().until(() -> scrimp("show").contains("blog"));
 
         assertThat(scrimp("add", "blog", "--header", "X-Frame-Options: DENY")).startsWith("0 ");
 
@@ -252,7 +252,7 @@ class ApplicationCommandsTest {
                     - allow: 127.0.0.1
                 - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}
                 """.formatted(site));
-        await().until(() -> scrimp("list").contains("wiki"));
+        await().until(() -> scrimp("show").contains("wiki"));
 
         assertThat(scrimp("add", "blog=" + wiki, "--header", "X-Frame-Options: DENY"))
                 .startsWith("0 ");
@@ -392,7 +392,7 @@ class ApplicationCommandsTest {
 
         assertThat(apps.resolve("pages.yaml")).exists();
         assertThat(get("/pages/")).isEqualTo("page");
-        assertThat(scrimp("validate")).startsWith("0 ");
+        assertThat(scrimp("config", "validate")).startsWith("0 ");
         Files.move(root, root.resolveSibling("old"));
         Files.createSymbolicLink(root, secret);
         assertThat(await().until(() -> get("/pages/"), text -> !text.equals("page")))
@@ -627,13 +627,14 @@ class ApplicationCommandsTest {
                 .startsWith("0 ");
         await().until(() -> get("/far").equals("wiki"));
 
-        assertThat(scrimp("list"))
+        assertThat(scrimp("show"))
                 .containsPattern("far .*a.test/far .*machine ")
                 .containsPattern("site .*" + site + " .*lb.yaml:8")
                 .containsPattern("wiki .*a.test/wiki .*apps.d/wiki.yaml");
         assertThat(scrimp("show", "wiki"))
                 .containsPattern("allow = .*127.0.0.1.*  # .*apps.d/wiki.yaml")
-                .containsPattern("first-byte = .*  # default");
+                .doesNotContain("# default");
+        assertThat(scrimp("show", "wiki", "--all")).containsPattern("(?s)allow = .*first-byte = .*  # default");
         assertThat(scrimp("edit", "site")).startsWith("1 ").contains("lb.yaml:8", "scrimp reload");
         assertThat(scrimp("edit", "far")).startsWith("1 ").contains("machine ", "run this command there");
         assertThat(scrimp("show", "wikki")).startsWith("1 ").contains("wiki");
@@ -647,13 +648,13 @@ class ApplicationCommandsTest {
                 remote.resolve("www.yaml"), "{domains: c.test, filters: [{respond: {status: 308, location: /a}}]}");
         backend("application-config-dir: " + remote);
 
-        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + far + ")", "(" + www + ")"));
+        await().untilAsserted(() -> assertThat(scrimp("show")).contains("(" + far + ")", "(" + www + ")"));
         for (String command : List.of("show", "edit", "remove")) {
             assertThat(scrimp(command, "far")).contains("far is defined in machine ", "(" + far + ")");
         }
 
         Path renamed = Files.move(far, remote.resolve("renamed.yaml"));
-        await().untilAsserted(() -> assertThat(scrimp("list")).contains("(" + renamed + ")"));
+        await().untilAsserted(() -> assertThat(scrimp("show")).contains("(" + renamed + ")"));
     }
 
     @Test

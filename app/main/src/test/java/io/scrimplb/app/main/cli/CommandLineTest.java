@@ -26,6 +26,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -136,10 +138,10 @@ class CommandLineTest {
                 "lb --admin-address 9494 | scrimp: Invalid value for option '--admin-address': must be host:port such"
                         + " as 10.0.0.7:8080 or [fd00::7]:8080, not \"9494\" | scrimp lb",
                 "config sho | scrimp: unknown command 'sho' (did you mean 'show'?) | scrimp config",
-                "config | scrimp: a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config schema' | scrimp config",
+                "config | scrimp: a command is missing; use 'scrimp config show', 'scrimp config set' or 'scrimp config validate' | scrimp config",
                 "token | scrimp: a command is missing; use 'scrimp token create' or 'scrimp token list' | scrimp token",
                 "token creat | scrimp: unknown command 'creat' (did you mean 'create'?) | scrimp token",
-                "secret extra | scrimp: unknown command 'extra' |" + " scrimp secret",
+                "config secret extra | scrimp: unknown command 'extra' |" + " scrimp config secret",
                 "tokens | scrimp: unknown command 'tokens' (did you mean 'token'?) | scrimp"
             })
     void aUsageErrorIsTwoLinesAndExitCodeTwo(String line, String message, String command) {
@@ -155,12 +157,46 @@ class CommandLineTest {
     }
 
     @Test
-    void aMissingCommandIsAUsageErrorThatSaysWhereToBegin() {
-        assertThat(run()).isEqualTo(2);
-        assertThat(err.toString().lines())
-                .containsExactly(
-                        "scrimp: a command is missing; try 'lb', 'backend', 'add', 'status' or 'demo'",
-                        "try 'scrimp --help'");
+    void withoutArgumentsItPrintsTheHelp() {
+        assertThat(run()).isZero();
+        assertThat(out.toString()).startsWith("Usage: scrimp").contains("\n  add ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "list",
+                "top",
+                "promote blog",
+                "rollback blog 1.0",
+                "bans --json",
+                "unban 192.0.2.1",
+                "ca --replace",
+                "validate -c x",
+                "secret rotate",
+                "validate --help"
+            })
+    void aFormerCommandNamesAReplacementThatExists(String line) {
+        assertThat(run(line.split(" "))).isEqualTo(2);
+        Matcher advice = Pattern.compile("; use '(?:watch )?scrimp ([^']+)'").matcher(err.toString());
+        assertThat(advice.find()).as(err.toString()).isTrue();
+
+        assertThat(run((advice.group(1) + " --help").split(" "))).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "deploy blog --dry-run --to 3001",
+                "deploy blog --promote --rollback",
+                "deploy blog --promote --to 3001",
+                "deploy blog --rollback 1.0",
+                "ban --json 192.0.2.1",
+                "ban --list --undo",
+                "ban --undo --for 1h 192.0.2.1"
+            })
+    void flagsOfDifferentActionsAreAUsageError(String line) {
+        assertThat(run(line.split(" "))).isEqualTo(2);
     }
 
     /** The help of each command, also of those below others. */
@@ -180,11 +216,11 @@ class CommandLineTest {
     }
 
     @Test
-    void theHelpNamesEveryCommandAndGroupsTheEverydayOnes() {
+    void theHelpDescribesEveryCommandExceptTheInternalOnes() {
         assertThat(run("--help")).isZero();
-        helps().map(line -> line.split(" ", 2)[0])
-                .forEach(name -> assertThat(out.toString()).containsPattern(" " + name + "[ ,\\n]"));
-        assertThat(out.toString()).containsSubsequence("Run:\n  lb ", "Inspect:\n  status ", "\n  logs ", "More");
+        assertThat(helps().map(line -> line.split(" ", 2)[0])
+                        .filter(name -> !out.toString().contains("\n  " + name + "  ")))
+                .containsOnly("--help", "help", "healthcheck", "jvm-options", "confirm");
     }
 
     @ParameterizedTest
@@ -238,7 +274,7 @@ class CommandLineTest {
                 "{\"lb\": true, \"load-balancer-config\": {\"tls-chain-location\": \"" + chain
                         + "\", \"tls-key-location\": \"" + key + "\", \"generator\": \"nginx\"}}");
 
-        assertThat(run("validate", "-c", file.toString())).isZero();
+        assertThat(run("config", "validate", "-c", file.toString())).isZero();
         // The permissions of the key depend on the checkout.
         assertThat(out.toString().lines().filter(line -> !line.contains("every user of this machine")))
                 .containsExactly(
@@ -256,7 +292,7 @@ class CommandLineTest {
                 "{\"load-balancer-config\": {\"certificates\": [{\"chain\": \"/nope.pem\", \"key\": \"" + directory
                         + "\"}]}, \"backend-config\": {\"application-config-dir\": \"" + applications + "\"}}");
 
-        assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
+        assertThat(run("config", "validate", "-c", file.toString())).isEqualTo(3);
         assertThat(err.toString().lines())
                 .containsExactly(
                         file
@@ -276,7 +312,11 @@ class CommandLineTest {
                 + ", applications: [{name: blog, port: 3001, domains: a.test, filters: [{auth: {login: sso}}]}]}\n";
         String logins = "load-balancer-config: {logins: [{name: sso, domains: a.test, url: 'http://127.0.0.1:9/'}]}";
 
-        assertThat(run("validate", "-c", write("lb.yaml", backend + logins).toString()))
+        assertThat(run(
+                        "config",
+                        "validate",
+                        "-c",
+                        write("lb.yaml", backend + logins).toString()))
                 .as(err.toString())
                 .isZero();
         assertThat(out.toString())
@@ -284,7 +324,11 @@ class CommandLineTest {
                         + " balancer")
                 .doesNotContain("application blog");
 
-        assertThat(run("validate", "-c", write("backend.yaml", backend).toString()))
+        assertThat(run(
+                        "config",
+                        "validate",
+                        "-c",
+                        write("backend.yaml", backend).toString()))
                 .isZero();
         assertThat(out.toString())
                 .contains("note: application blog: auth refers to the login sso, which cannot be verified from this"
@@ -298,16 +342,17 @@ class CommandLineTest {
                 "{\"lb\": false, \"cluster-secret\": \""
                         + ClusterSecret.generate().reveal() + "\"}");
 
-        assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
+        assertThat(run("config", "validate", "-c", file.toString())).isEqualTo(3);
         assertThat(err.toString())
                 .startsWith(file + ":1:1 provider: is required for a backend to find its load balancer");
     }
 
     @Test
     void validationNeedsAFile() {
-        assertThat(run("validate")).isEqualTo(3);
+        assertThat(run("config", "validate")).isEqualTo(3);
         assertThat(err.toString().lines())
-                .containsExactly("scrimp: no configuration file found; specify one with scrimp validate -c FILE");
+                .containsExactly(
+                        "scrimp: no configuration file found; specify one with scrimp config validate -c FILE");
     }
 
     @Test

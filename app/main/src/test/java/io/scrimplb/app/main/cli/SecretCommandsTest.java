@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code scrimp secret} and {@code scrimp token create}, and that no command shows a secret. */
+/** {@code scrimp config secret} and {@code scrimp token create}, and that no command shows a secret. */
 class SecretCommandsTest {
     private static final ClusterSecret SECRET = ClusterSecret.generate();
 
@@ -41,9 +41,9 @@ class SecretCommandsTest {
 
     @Test
     void printsOnlyTheNewSecret() throws Exception {
-        assertThat(run("secret")).isZero();
+        assertThat(run("config", "secret")).isZero();
         String first = out.toString();
-        assertThat(run("secret")).isZero();
+        assertThat(run("config", "secret")).isZero();
 
         assertThat(first).endsWith("\n").isNotEqualTo(out.toString());
         assertThat(first.lines()).hasSize(1);
@@ -55,7 +55,7 @@ class SecretCommandsTest {
     void tellsAUserWhereToPutTheSecret() {
         interactive = true;
 
-        assertThat(run("secret")).isZero();
+        assertThat(run("config", "secret")).isZero();
         assertThat(out.toString().lines()).hasSize(1);
         assertThat(err.toString().lines())
                 .singleElement(InstanceOfAssertFactories.STRING)
@@ -280,7 +280,7 @@ class SecretCommandsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lb", "backend", "validate", "config show", "token create"})
+    @ValueSource(strings = {"lb", "backend", "config validate", "config show", "token create"})
     void everyCommandRefusesAWeakSecretWithoutShowingIt(String command) throws Exception {
         Path file = write("scrimp.json", "{\"provider\": \"dummy\", \"cluster-secret\": \"hunter2\"}");
         environment.put("SCRIMP_DEBUG", "1");
@@ -298,7 +298,7 @@ class SecretCommandsTest {
                 .reveal();
         Path file = write("b.json", "{\"lb\": false, \"provider\": \"dummy\", \"join-token\": \"" + over + "\"}");
 
-        assertThat(run("validate", "-c", file.toString())).isZero();
+        assertThat(run("config", "validate", "-c", file.toString())).isZero();
         assertThat(out.toString().lines())
                 .hasSize(2)
                 .last(InstanceOfAssertFactories.STRING)
@@ -310,7 +310,7 @@ class SecretCommandsTest {
     void validationDetectsATypingErrorInAToken() throws Exception {
         Path file = write("b.json", "{\"lb\": false, \"provider\": \"dummy\", \"join-token\": \"scrimp-token-AAAA\"}");
 
-        assertThat(run("validate", "-c", file.toString())).isEqualTo(3);
+        assertThat(run("config", "validate", "-c", file.toString())).isEqualTo(3);
         assertThat(err.toString())
                 .contains("join-token: it is incomplete or contains a typing error")
                 .doesNotContain("AAAA");
@@ -328,7 +328,7 @@ class SecretCommandsTest {
         Path file = write("scrimp.json", "{\"provider\": \"dummy\"}");
         StringBuilder said = new StringBuilder();
         for (String command :
-                List.of("config show", "validate", "lb", "backend", "backend --app", "config show --app x=1")) {
+                List.of("config show", "config validate", "lb", "backend", "backend --app", "config show --app x=1")) {
             run((command + (command.endsWith("--app") ? "" : " -c " + file)).split(" "));
             said.append(out).append(err);
         }

@@ -3,7 +3,7 @@ package io.scrimplb.app.model.problem;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
-/** The problems that are found while a configuration is read, and that {@code scrimp validate} prints. */
+/** The problems that are found while a configuration is read, and that {@code scrimp config validate} prints. */
 public enum SettingProblem implements ProblemCode {
     VALUE_INVALID(error("setting", "{place}", "{error}", "")),
 

@@ -20,6 +20,7 @@ public interface FeatureModule extends ProblemCode.Catalogue {
         return List.of();
     }
 
+    /** Returns the names of the module's commands. A name such as {@code certs ca} adds a subcommand. */
     default List<String> commandNames() {
         return List.of();
     }

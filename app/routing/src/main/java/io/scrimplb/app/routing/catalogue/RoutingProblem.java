@@ -287,7 +287,7 @@ public enum RoutingProblem implements ProblemCode {
                     "cluster-secret",
                     "Anybody can join the cluster",
                     "The cluster has no secret, so anyone who can reach its port can join and take over any domain.",
-                    "Set the same cluster-secret on all members and restart them. 'scrimp secret' generates one.")
+                    "Set the same cluster-secret on all members and restart them. 'scrimp config secret' generates one.")
             .withCondition("open")),
     SEED_NOT_PUBLISHED(warning(
                     "seeds",

@@ -113,7 +113,7 @@ public final class Plan {
         boolean waiting = !settings.material().localRootPublished()
                 && names.stream().anyMatch(name -> !listeners.localHttpsOf(name).isEmpty());
         return waiting
-                ? List.of("to serve local names over HTTPS as well, run 'scrimp ca' on a load balancer")
+                ? List.of("to serve local names over HTTPS as well, run 'scrimp certs ca' on a load balancer")
                 : List.of();
     }
 

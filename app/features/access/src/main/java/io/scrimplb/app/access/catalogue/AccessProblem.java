@@ -11,7 +11,7 @@ public enum AccessProblem implements ProblemCode {
             "console",
             "Nobody can log in to the console on {machine}",
             "Logins cannot be verified, because the cluster has no secret.",
-            "Set the same cluster-secret on all members. 'scrimp secret' generates one.")),
+            "Set the same cluster-secret on all members. 'scrimp config secret' generates one.")),
     LIST_UNAVAILABLE(error(
             "list",
             "The address list {name} is not available",

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code scrimp validate} says about the usual mistakes with {@code auth} and {@code logins}. */
+/** What {@code scrimp config validate} says about the usual mistakes with {@code auth} and {@code logins}. */
 final class LoginMistakesTest {
     private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(List.of(new LoginSchema())));
 

@@ -179,7 +179,7 @@ public final class LocalCa implements AutoCloseable {
     private void issue(Root root, Set<String> hosts) {
         boolean newRoot = !root.certificate().equals(activeCertificate);
         if (newRoot) {
-            log.info("local names use the root certificate {}, which 'scrimp ca' prints", root.fingerprint());
+            log.info("local names use the root certificate {}, which 'scrimp certs ca' prints", root.fingerprint());
         }
         // If there are too many hosts, those that have a certificate keep it.
         List<String> admitted = hosts.stream()

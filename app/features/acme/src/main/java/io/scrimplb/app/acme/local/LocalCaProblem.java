@@ -11,13 +11,13 @@ public enum LocalCaProblem implements ProblemCode {
             "certificates",
             "The root for local names cannot be read",
             "{file} is damaged or unreadable, so local names get no certificates.",
-            "Restore the file and restart, or create a new root with 'scrimp ca --replace'.")),
+            "Restore the file and restart, or create a new root with 'scrimp certs ca --replace'.")),
     LOCAL_CA_CONFLICT(warning(
             "certificates",
             "Some clients may trust the wrong root for local names",
             "Load balancers created different roots while they were apart. They now use the oldest, so clients"
                     + " that trust only the root {fingerprint} refuse to connect.",
-            "Run 'scrimp ca', and install the root that it prints on those clients.")),
+            "Run 'scrimp certs ca', and install the root that it prints on those clients.")),
     LOCAL_CA_TOO_MANY_HOSTS(error(
             "certificates",
             "Some local names have no certificate",

@@ -74,7 +74,7 @@ public record ApplicationCommands(CommandContext context) {
                 throw new CommandFailure(
                         ExitCode.USAGE,
                         "this machine has no application " + name + "; to create it, specify " + name
-                                + "=PORT,DOMAIN. 'scrimp list' shows where existing applications are defined");
+                                + "=PORT,DOMAIN. 'scrimp show' lists the existing applications");
             }
             ObjectNode settings =
                     options.settings(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
@@ -174,7 +174,7 @@ public record ApplicationCommands(CommandContext context) {
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
         if (added.localHttps()) {
-            context.hint("If clients do not trust the certificate for a local name, run 'scrimp ca'");
+            context.hint("If clients do not trust the certificate for a local name, run 'scrimp certs ca'");
         }
     }
 

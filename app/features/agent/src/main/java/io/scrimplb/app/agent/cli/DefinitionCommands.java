@@ -14,6 +14,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definition;
@@ -31,71 +32,69 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
-/**
- * Implements {@code scrimp list} and {@code scrimp show}, which display the applications and where they and their
- * settings are defined.
- */
+/** Implements {@code scrimp show}, which displays the applications and their settings. */
 public record DefinitionCommands(CommandContext context) {
     /** The number of routes or targets that a row of the list shows. */
     private static final int MAX_IN_ROW = 2;
 
-    public CommandSpec list() {
-        CommandSpec spec = CommandSpecs.create(
-                "list", "Lists the applications, and where each one is defined.", "", "Example:  scrimp list");
-        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> {
-            List<Definition> all = List.copyOf(
-                    definitions(ApplicationCommands.search(context, flags)).values());
-            if (json.getAsBoolean()) {
-                context.out().println(JsonBinding.STANDARD.toTree(new Definitions(all)));
-            } else if (all.isEmpty()) {
-                context.out().println("There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN");
-            } else {
-                TextTable table = new TextTable("APPLICATION", "ROUTES", "TARGET", "DEFINED IN");
-                all.forEach(one -> table.row(one.name(), first(one.routes()), first(one.targets()), places(one)));
-                table.lines(Integer.MAX_VALUE).forEach(line -> context.out().println(QuotedText.printable(line)));
-            }
-            return ExitCode.OK;
-        });
-    }
-
     public CommandSpec show() {
         CommandSpec spec = CommandSpecs.create(
                 "show",
-                "Shows an application's settings, and where each one comes from.",
+                "Lists the applications, or shows the settings of one.",
                 "",
-                "Example:  scrimp show blog",
+                "Examples:  scrimp show",
+                "           scrimp show blog --all",
                 "",
                 "Only a load balancer knows the settings that are in effect. Secrets are masked.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
+        Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", false, "The application");
+        BooleanSupplier defaults = CommandSpecs.flag(spec, "With NAME: also shows the defaults", "--all");
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints routes, targets and origins as JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
-            String name = named.get().orElseThrow();
             ProcessSearch search = ApplicationCommands.search(context, flags);
             Map<String, Definition> all = definitions(search);
-            Definition definition = all.get(name);
-            if (definition == null) {
-                throw unknown(name, all);
+            Optional<Definition> chosen =
+                    named.get().map(name -> Optional.ofNullable(all.get(name)).orElseThrow(() -> unknown(name, all)));
+            if (json.getAsBoolean()) {
+                var listed = new Definitions(chosen.map(List::of).orElse(List.copyOf(all.values())));
+                context.out().println(JsonBinding.STANDARD.toTree(listed));
+            } else if (chosen.isPresent()) {
+                printSettings(new ProcessApi(search.all().get(0)), chosen.get(), defaults.getAsBoolean());
+            } else if (all.isEmpty()) {
+                print("There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN");
+            } else {
+                TextTable table = new TextTable("APPLICATION", "ROUTES", "TARGET", "DEFINED IN");
+                all.forEach((name, row) -> table.row(name, first(row.routes()), first(row.targets()), places(row)));
+                table.lines().forEach(this::print);
             }
-            print(name + " is defined in " + places(definition));
-            print("routes: " + String.join(", ", definition.routes()));
-            print("targets: " + String.join(", ", definition.targets()));
-            new ProcessApi(search.all().get(0))
-                    .find(EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(name))
-                    .ifPresentOrElse(
-                            this::printValues,
-                            () -> print("Run this on a load balancer to see the settings in effect."));
             return ExitCode.OK;
         });
     }
 
-    private void printValues(JsonNode response) {
-        context.out().println();
+    private void printSettings(ProcessApi process, Definition definition, boolean withDefaults) {
+        print(definition.name() + " is defined in " + places(definition));
+        print("routes: " + String.join(", ", definition.routes()));
+        print("targets: " + String.join(", ", definition.targets()));
+        Optional<JsonNode> response =
+                process.find(EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(definition.name()));
+        if (response.isEmpty()) {
+            print("Run this on a load balancer to see the settings in effect.");
+            return;
+        }
+        printValues(response.get(), false);
+        if (withDefaults) {
+            print("");
+            printValues(response.get(), true);
+        } else {
+            context.hint("All other settings have their defaults, which --all shows.");
+        }
+    }
+
+    private void printValues(JsonNode response, boolean defaults) {
         for (JsonNode value : response.path("values")) {
-            if (value.hasNonNull("value")) {
-                print(value.path("key").asText() + " = " + value.path("value").asText() + "  # "
-                        + value.path("origin").asText());
+            String origin = value.path("origin").asText();
+            if (value.hasNonNull("value") && origin.equals(ValueOrigin.DEFAULT.toString()) == defaults) {
+                print(value.path("key").asText() + " = " + value.path("value").asText() + "  # " + origin);
             }
         }
     }
@@ -174,6 +173,6 @@ public record DefinitionCommands(CommandContext context) {
     private static CommandFailure unknown(String name, Map<String, Definition> all) {
         String hint = all.containsKey(name) ? "" : Suggestion.hint(name, all.keySet());
         return new CommandFailure("this machine has no application " + QuotedText.line(name) + hint
-                + "; 'scrimp list' shows all known applications");
+                + "; 'scrimp show' lists all known applications");
     }
 }

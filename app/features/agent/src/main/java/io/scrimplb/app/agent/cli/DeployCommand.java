@@ -19,6 +19,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
@@ -51,6 +53,7 @@ public record DeployCommand(CommandContext context) {
                 "",
                 "Example:  scrimp deploy blog -- systemctl restart blog",
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
+                "          scrimp deploy blog --rollback",
                 "Exits with 0 if the application is serving and you can stop the old target,",
                 "or with 1 if the application is unhealthy (the old target stays in use). If the",
                 "restart command fails, its exit code is returned.");
@@ -72,7 +75,8 @@ public record DeployCommand(CommandContext context) {
                 "TARGET",
                 "Where the new version listens: a port, HOST:PORT, unix:PATH or a directory",
                 ApplicationTarget::parse));
-        options.add(option(spec, "--version", "VERSION", "With --to: version of the new target", ScalarTypes.VERSION));
+        options.add(
+                option(spec, "--version", "VERSION", "Version to deploy, promote or roll back", ScalarTypes.VERSION));
         options.add(option(
                 spec,
                 "--canary",
@@ -97,10 +101,34 @@ public record DeployCommand(CommandContext context) {
                 .build();
         spec.addOption(streams);
         options.add(streams);
+        BooleanSupplier promote =
+                CommandSpecs.flag(spec, "Sends all requests to the canary or waiting version", "--promote");
+        BooleanSupplier rollback =
+                CommandSpecs.flag(spec, "Returns to the previous version, if it still runs", "--rollback");
+        BooleanSupplier dryRun =
+                CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             List<String> program = List.of(Objects.requireNonNullElse(command.getValue(), new String[0]));
-            ObjectNode body = request(spec, options, program);
             String name = application.get().orElseThrow();
+            if (promote.getAsBoolean() || rollback.getAsBoolean()) {
+                String flag = promote.getAsBoolean() ? "--promote" : "--rollback";
+                CommandSpecs.refuseTogether(spec, "--promote", "--rollback");
+                CommandSpecs.refuseTogether(
+                        spec, flag, "--to", "--canary", "--timeout", "--drain-timeout", "--wait-for-streams");
+                if (!program.isEmpty()) {
+                    throw new ParameterException(
+                            spec.commandLine(), flag + " takes no command; name a version with --version");
+                }
+                RolloutAction action = promote.getAsBoolean() ? RolloutAction.PROMOTE : RolloutAction.ROLL_BACK;
+                Optional<String> version = CommandSpecs.value(spec.findOption("--version"));
+                return new VersionCommands(context)
+                        .decide(action, context.locate(flags), name, version, dryRun.getAsBoolean());
+            }
+            if (dryRun.getAsBoolean()) {
+                throw new ParameterException(spec.commandLine(), "use --dry-run with --promote or --rollback");
+            }
+            ObjectNode body = request(spec, options, program);
+
             return deploy(processOf(name, context.locate(flags)), name, body, program);
         });
     }

@@ -7,8 +7,6 @@ import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
@@ -22,62 +20,26 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import picocli.CommandLine.Model.CommandSpec;
 
-/** Implements {@code scrimp promote} and {@code scrimp rollback}. */
-public record VersionCommands(CommandContext context) {
-    public CommandSpec promote() {
-        return deciding(
-                RolloutAction.PROMOTE,
-                "Version to promote. Default: the canary if there is one, otherwise the only waiting version",
-                CommandSpecs.create(
-                        "promote",
-                        "Sends all requests to the new version of an application.",
-                        "",
-                        "Example:  scrimp promote blog",
-                        "          scrimp promote blog 1.5.0 --dry-run"));
-    }
+/** Implements {@code scrimp deploy --promote} and {@code --rollback}. */
+record VersionCommands(CommandContext context) {
 
-    public CommandSpec rollback() {
-        return deciding(
-                RolloutAction.ROLL_BACK,
-                "Version to roll back. Default: the canary if there is one, otherwise the newest serving version",
-                CommandSpecs.create(
-                        "rollback",
-                        "Sends requests back to the previous version of an application.",
-                        "",
-                        "Example:  scrimp rollback blog",
-                        "",
-                        "The previous version must still be running."));
-    }
-
-    private CommandSpec deciding(RolloutAction action, String byDefault, CommandSpec spec) {
-        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
-        Supplier<Optional<String>> version = CommandSpecs.argument(spec, "VERSION", false, byDefault);
-        BooleanSupplier dryRun =
-                CommandSpecs.flag(spec, "Shows what would change, without changing anything", "--dry-run");
-        return CommandSpecs.runs(spec, () -> {
-            LoadedConfig loaded = context.locate(flags);
-            String name = application.get().orElseThrow();
-            String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun.getAsBoolean();
-            String named = version.get().map(VersionCommands::parameter).orElse("");
-            JsonNode answer = endDeploy(loaded, target + named).orElseGet(() -> {
-                ProcessApi balancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
-                JsonNode known = balancer.application(name);
-                String chosen = version.get().orElseGet(() -> choose(action, known));
-                return balancer.post(
-                        ProcessApi.APPLICATIONS + target + parameter(chosen), JsonNodeFactory.instance.objectNode());
-            });
-            Decision decision = ProcessApi.bind(answer, Decision.class);
-            decision.effects().forEach(context.out()::println);
-            context.out().println(decision.message());
-            return ExitCode.OK;
+    int decide(RolloutAction action, LoadedConfig loaded, String name, Optional<String> version, boolean dryRun) {
+        String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun;
+        String named = version.map(VersionCommands::parameter).orElse("");
+        JsonNode answer = endDeploy(loaded, target + named).orElseGet(() -> {
+            ProcessApi balancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
+            JsonNode known = balancer.application(name);
+            String chosen = version.orElseGet(() -> choose(action, known));
+            return balancer.post(
+                    ProcessApi.APPLICATIONS + target + parameter(chosen), JsonNodeFactory.instance.objectNode());
         });
+        Decision decision = ProcessApi.bind(answer, Decision.class);
+        decision.effects().forEach(context.out()::println);
+        context.out().println(decision.message());
+        return ExitCode.OK;
     }
 
     private static String parameter(String version) {
@@ -134,7 +96,7 @@ public record VersionCommands(CommandContext context) {
         if (meant.size() != 1) {
             throw new CommandFailure(
                     ExitCode.USAGE,
-                    "specify the version after " + name + ": "
+                    "choose a version with --version: "
                             + states.entrySet().stream()
                                     .map(one -> ApplicationVersion.of(one.getKey()) + " (" + one.getValue() + ")")
                                     .collect(Collectors.joining(", ")));

@@ -217,7 +217,8 @@ public final class Deploys implements Feature, MembershipEvents {
         if (canary.filter(other -> !other.target().equals(target)).isPresent()) {
             throw DeployRefused.because(
                     name + " has a canary at " + Release.label(canary.get().endpoints(defined))
-                            + "; end the canary first with scrimp promote " + name + " or scrimp rollback " + name);
+                            + "; end the canary first with scrimp deploy --promote " + name
+                            + " or scrimp deploy --rollback " + name);
         }
         if (request.canary().isPresent()
                 && record.current().endpoints(defined).stream()

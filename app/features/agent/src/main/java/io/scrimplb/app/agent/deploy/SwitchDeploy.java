@@ -219,7 +219,7 @@ final class SwitchDeploy implements Deploy {
             progress.warnOfUnreachable(usage);
             if (waits) {
                 progress.warn("this version gets no requests yet, because other machines serve an incompatible"
-                        + " version; deploy this version on those machines too, or run scrimp promote " + name
+                        + " version; deploy this version on those machines too, or run scrimp deploy --promote " + name
                         + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
@@ -273,8 +273,8 @@ final class SwitchDeploy implements Deploy {
                 State.DONE,
                 request.canary().isPresent()
                         ? target + " gets " + request.canary().getAsInt() + " % of the clients of " + name
-                                + "; keep both versions running until you run scrimp promote " + name
-                                + " or scrimp rollback " + name
+                                + "; keep both versions running until you run scrimp deploy --promote " + name
+                                + " or scrimp deploy --rollback " + name
                         : name + " is at " + target
                                 + (leaving.isEmpty() ? ", as before; there is nothing to stop" : " now; " + advice));
     }

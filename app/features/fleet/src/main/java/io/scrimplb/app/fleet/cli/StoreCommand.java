@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Implements {@code scrimp store migrate}, {@code move} and {@code prune}. */
+/** Implements {@code scrimp config store migrate}, {@code move} and {@code prune}. */
 public final class StoreCommand {
     /** Database timeout for these commands. A migration may take longer than a load balancer's normal queries. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -58,13 +58,13 @@ public final class StoreCommand {
                 context,
                 "migrate",
                 "Creates or upgrades the PostgreSQL tables, and grants the store's user the required" + " privileges.",
-                "scrimp store migrate --owner scrimp_owner");
+                "scrimp config store migrate --owner scrimp_owner");
         StoreCommand move = new StoreCommand(
                 context,
                 "move",
                 "Copies the shared configuration and its history from this load balancer's state"
                         + " directory to PostgreSQL, or back. It is safe to run more than once.",
-                "scrimp store move --to postgresql --owner scrimp_owner");
+                "scrimp config store move --to postgresql --owner scrimp_owner");
         move.target = OptionSpec.builder("--to")
                 .paramLabel("TYPE")
                 .required(true)
@@ -78,7 +78,7 @@ public final class StoreCommand {
                 "prune",
                 "Deletes old revisions of the shared configuration from PostgreSQL. The current"
                         + " configuration is kept.",
-                "scrimp store prune --keep-days 90 --owner scrimp_owner");
+                "scrimp config store prune --keep-days 90 --owner scrimp_owner");
         prune.keepDays = OptionSpec.builder("--keep-days")
                 .paramLabel("N")
                 .required(true)
@@ -90,9 +90,9 @@ public final class StoreCommand {
         return CommandSpecs.group(
                         "store",
                         "Moves the shared configuration to PostgreSQL or back.",
-                        "a command is missing; use 'scrimp store migrate', 'move' or 'prune'",
+                        "a command is missing; use 'scrimp config store migrate', 'move' or 'prune'",
                         "",
-                        "Example:  scrimp store move --to postgresql --owner scrimp_owner")
+                        "Example:  scrimp config store move --to postgresql --owner scrimp_owner")
                 .addSubcommand("migrate", migrate.spec)
                 .addSubcommand("move", move.spec)
                 .addSubcommand("prune", prune.spec);
@@ -177,9 +177,10 @@ public final class StoreCommand {
             throws SQLException, IOException, StoreException {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
-                throw new CommandFailure(state.path()
-                        + " contains no documents to move; run this command as the load balancer's user and with"
-                        + " the same state-dir. To start with an empty store instead, run 'scrimp store migrate'");
+                throw new CommandFailure(
+                        state.path()
+                                + " contains no documents to move; run this command as the load balancer's user and with"
+                                + " the same state-dir. To start with an empty store instead, run 'scrimp config store migrate'");
             }
             migrate(connection, login);
             report(StoreMaintenance.toDatabase(files, connection, ActiveConfig.rules()), "the database", "postgresql");

@@ -7,7 +7,7 @@ import java.util.Optional;
  * Settings for storing the shared configuration.
  *
  * @param database the connection settings, required for {@code POSTGRESQL}. For {@code EMBEDDED} they are optional and
- *     used only by the {@code scrimp store} command
+ *     used only by the {@code scrimp config store} command
  * @param pullInterval how often to poll if database notifications are not working
  * @param probeInterval how often to test whether notifications are working
  */

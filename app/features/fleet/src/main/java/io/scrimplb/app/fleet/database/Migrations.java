@@ -67,7 +67,7 @@ public final class Migrations {
         int found = version(connection);
         if (found < version) {
             throw new SQLException((found == 0 ? "it has no tables yet" : "its tables are from an older version")
-                    + "; run 'scrimp store migrate'");
+                    + "; run 'scrimp config store migrate'");
         }
     }
 

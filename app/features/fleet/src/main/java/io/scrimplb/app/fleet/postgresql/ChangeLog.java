@@ -78,7 +78,7 @@ final class ChangeLog {
             if (!continues && end.serial() > 0) {
                 LOG.warn(
                         "reloaded the whole shared configuration, because the database no longer has change {},"
-                                + " the last one read from it; this can follow a failover, a restore or 'scrimp store"
+                                + " the last one read from it; this can follow a failover, a restore or 'scrimp config store"
                                 + " prune'",
                         known.serial());
             }

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Implements the {@code scrimp store} operations for pruning the change log and for switching stores. After an
+ * Implements the {@code scrimp config store} operations for pruning the change log and for switching stores. After an
  * exception, the caller must close the database connection.
  *
  * <p>Switching stores copies the documents and their history from the embedded store to the database, or the reverse.

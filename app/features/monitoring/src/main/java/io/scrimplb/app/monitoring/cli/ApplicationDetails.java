@@ -124,7 +124,7 @@ final class ApplicationDetails {
                     Long.toString(endpoint.figures().inFlight()),
                     endpoint.condition().serves() ? "ok" : endpoint.condition().text());
         }
-        return table.lines(Integer.MAX_VALUE);
+        return table.lines();
     }
 
     private static void section(PrintWriter out, String title, List<String> lines) {

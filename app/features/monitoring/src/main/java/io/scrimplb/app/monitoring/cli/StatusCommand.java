@@ -102,7 +102,7 @@ public record StatusCommand(CommandContext context) {
                     AddressText.of(member.address()),
                     silent ? "does not answer" : member.condition().label());
         }
-        members.lines(Integer.MAX_VALUE).forEach(out::println);
+        members.lines().forEach(out::println);
         more(fleet.machines(), out);
         List<String> versions = applications.stream()
                 .flatMap(application -> StatusSummary.versions(application).stream()
@@ -138,7 +138,7 @@ public record StatusCommand(CommandContext context) {
             context.out().println();
             context.out()
                     .println("Bans: " + byOperator + " by operators, " + automatic
-                            + " after failed logins. 'scrimp bans' lists them.");
+                            + " after failed logins. 'scrimp ban --list' lists them.");
         }
     }
 
@@ -159,7 +159,7 @@ public record StatusCommand(CommandContext context) {
                     FigureText.time(application.figures().p99Seconds().orElse(Double.NaN)),
                     places(application));
         }
-        List<String> lines = table.lines(Integer.MAX_VALUE);
+        List<String> lines = table.lines();
         if (sorted.size() > MAX_ROWS) {
             lines.add("… and " + (sorted.size() - MAX_ROWS) + " more");
         }
@@ -170,7 +170,7 @@ public record StatusCommand(CommandContext context) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
                 .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
-        return table.lines(Integer.MAX_VALUE);
+        return table.lines();
     }
 
     private static String places(ApplicationEntry application) {

@@ -4,13 +4,11 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
-import io.scrimplb.seed.io.JsonBinding;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,14 +44,11 @@ final class StatusReader {
         if (ofBackend() && process.get(API + "status") instanceof ObjectNode status) {
             return status;
         }
-        return read("problems", "members", "applications");
-    }
 
-    private ObjectNode read(String... parts) {
         // Assemble the status from several API resources. Each covers all load balancers, and lists those that did not
         // respond under "unanswered".
         ObjectNode all = JsonNodeFactory.instance.objectNode().put("secured", header.secured());
-        for (String part : parts) {
+        for (String part : List.of("problems", "members", "applications")) {
             JsonNode answer = process.get(API + part);
             all.set(part, answer.path(part));
             all.set("unanswered", answer.path("unanswered"));
@@ -61,14 +56,9 @@ final class StatusReader {
         return all;
     }
 
-    /** Returns the applications and the problems, without the members. */
-    ObjectNode readTraffic() {
-        return read("problems", "applications");
-    }
-
     /** Converts the JSON returned by {@link #read}, possibly after filtering, to a {@code Status}. */
     Status status(JsonNode response) {
-        addMissingFields(response.path("problems"));
+
         Lists lists = ProcessApi.bind(response, Lists.class);
         return new Status(
                 header.version(),
@@ -95,25 +85,6 @@ final class StatusReader {
                             : ProcessApi.bind(entry, ApplicationEntry.class));
         }
         return applications;
-    }
-
-    /**
-     * Adds the {@code code}, {@code hint} and {@code subject} fields where they are missing. Servers that run an older
-     * version do not send these fields.
-     *
-     * @param entries a JSON array of problems, modified in place
-     */
-    static void addMissingFields(JsonNode entries) {
-        String application = Subject.APPLICATION + ' ';
-        for (JsonNode entry : entries) {
-            if (entry instanceof ObjectNode fields && !fields.has("code")) {
-                String object = fields.path("object").asText();
-                Subject subject = object.startsWith(application)
-                        ? Subject.application(object.substring(application.length()))
-                        : new Subject(object, "");
-                fields.put("code", "").put("hint", "").set("subject", JsonBinding.STANDARD.toTree(subject));
-            }
-        }
     }
 
     private record Header(String version, String role, Duration uptime, boolean secured, long revision) {}

@@ -20,10 +20,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The sentence of {@code scrimp status}, and the table of {@code scrimp top}. */
+/** The sentence of {@code scrimp status}. */
 class StatusSummaryTest {
     private static final Problem REFUSED = problem("shop", "web1:8082 accepts no connections: start it", "down");
 
@@ -143,45 +142,6 @@ class StatusSummaryTest {
 
         assertThat(StatusSummary.state(fleet(), shop)).isEqualTo("maintenance");
         assertThat(StatusSummary.sentence(fleet(), List.of(shop))).isEqualTo("shop is closed for maintenance");
-    }
-
-    @Test
-    void rowsOfTopChangePlacesOnlyForAClearDifference() {
-        TopTable top = new TopTable();
-        assertThat(names(top, app("a", 100, ""), app("b", 90, ""), app("c", 10, "")))
-                .containsExactly("a", "b", "c");
-        assertThat(names(top, app("a", 95, ""), app("b", 105, ""), app("c", 10, "")))
-                .as("much the same")
-                .containsExactly("a", "b", "c");
-        assertThat(names(top, app("a", 95, ""), app("b", 105, ""), app("c", 500, ""), app("d", 200, "")))
-                .containsExactly("c", "d", "a", "b");
-    }
-
-    @Test
-    void topFitsIntoAnyTerminal() {
-        List<ApplicationEntry> applications = IntStream.range(0, 50)
-                .mapToObj(i -> app("application-" + i, i, "", "unhealthy"))
-                .toList();
-        Status fleet = fleet(REFUSED);
-        for (int rows : List.of(1, 5, 24, 100)) {
-            for (int columns : List.of(1, 20, 80, 300)) {
-                TopTable top = new TopTable();
-                assertThat(top.lines(fleet, applications, "", rows, columns))
-                        .hasSizeLessThanOrEqualTo(Math.max(6, rows))
-                        .allMatch(line -> line.length() <= columns);
-                top.press('n');
-                assertThat(top.lines(fleet, applications, "", rows, columns))
-                        .allMatch(line -> line.length() <= columns);
-            }
-        }
-    }
-
-    private static List<String> names(TopTable top, ApplicationEntry... applications) {
-        return top.lines(fleet(), List.of(applications), "", 24, 80).stream()
-                .skip(3)
-                .limit(applications.length)
-                .map(line -> line.split(" ")[0])
-                .toList();
     }
 
     private static Status fleet(Problem... problems) {

@@ -35,19 +35,21 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.ParameterException;
 
-/** The commands that ban clients, lift bans and list them. */
-public record BanCommands(CommandContext context) {
+/** Implements {@code scrimp ban}, which bans clients, lifts bans and lists them. */
+public record BanCommand(CommandContext context) {
     static final String BANS = "/api/v1/bans";
 
     private static final String ROW = "%-24s  %-9s  %-20s  %s%n";
 
-    public CommandSpec ban() {
+    public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
                 "ban",
-                "Blocks addresses or networks from all applications.",
+                "Blocks addresses or networks from all applications, or lists the bans.",
                 "",
                 "Example:  scrimp ban 203.0.113.7 --for 1h",
                 "          scrimp ban --file blocklist.txt --for 1d",
+                "          scrimp ban --undo 203.0.113.7",
+                "          scrimp ban --list",
                 "",
                 "The ban applies on all load balancers and closes open connections. It never",
                 "shortens an existing ban. Scrimp's own connections are not affected.");
@@ -55,26 +57,21 @@ public record BanCommands(CommandContext context) {
                 spec,
                 "--for",
                 "TIME",
-                "Duration of the ban, such as 10m, 1h or 7d. Default: until 'scrimp unban'",
+                "Duration of the ban, such as 10m, 1h or 7d. Default: until 'scrimp ban --undo'",
                 TokenFlags::ttl);
-        return changing(spec, BANS, "Banned", () -> CommandSpecs.value(length));
-    }
-
-    public CommandSpec unban() {
-        CommandSpec spec = CommandSpecs.create(
-                "unban",
-                "Lifts the bans of addresses or networks.",
-                "",
-                "Example:  scrimp unban 203.0.113.7",
-                "",
-                "Specify a network exactly as it was banned; 'scrimp bans ADDRESS' shows it.");
-        return changing(spec, "/api/v1/unbans", "Unbanned", Optional::empty);
-    }
-
-    private CommandSpec changing(CommandSpec spec, String resource, String done, Supplier<Optional<String>> length) {
+        BooleanSupplier undo =
+                CommandSpecs.flag(spec, "Lifts the bans. Specify a network exactly as it was banned", "--undo");
+        BooleanSupplier list = CommandSpecs.flag(spec, "Lists all bans, or those that cover one ADDRESS", "--list");
+        BooleanSupplier json = CommandSpecs.flag(spec, "With --list: prints JSON", "--json");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named =
-                addresses(spec, "0..*", "An IPv4 or IPv6 address, or a network such as 203.0.113.0/24");
+        PositionalParamSpec named = PositionalParamSpec.builder()
+                .paramLabel("ADDRESS")
+                .arity("0..*")
+                .type(List.class)
+                .auxiliaryTypes(String.class)
+                .description("An IPv4 or IPv6 address, or a network such as 203.0.113.0/24")
+                .build();
+        spec.addPositional(named);
         Supplier<Optional<String>> file = CommandSpecs.option(
                 spec,
                 "FILE",
@@ -82,30 +79,44 @@ public record BanCommands(CommandContext context) {
                         + " input",
                 "--file");
         return CommandSpecs.runs(spec, () -> {
+            CommandSpecs.refuseTogether(spec, "--list", "--undo", "--for", "--file");
+            CommandSpecs.refuseTogether(spec, "--undo", "--for");
             List<Network> all = new ArrayList<>(given(named));
+            if (list.getAsBoolean() || json.getAsBoolean()) {
+                if (!list.getAsBoolean() || all.size() > 1) {
+                    throw new ParameterException(
+                            spec.commandLine(), "to list bans, use --list with at most one address");
+                }
+                print(context.loadBalancer(flags), all.isEmpty() ? "" : "?address=" + all.get(0), json.getAsBoolean());
+                return ExitCode.OK;
+            }
             if (file.get().isPresent()) {
                 read(file.get().get(), all);
             } else if (all.isEmpty()) {
-                throw new ParameterException(spec.commandLine(), "no address given; specify an address or --file");
+                throw new ParameterException(
+                        spec.commandLine(), "no address given; specify an address, --file or --list");
             }
 
-            ProcessApi process = context.loadBalancer(flags);
-            ReplicatedReply worst = new ReplicatedReply("the list is empty", false, List.of(), Map.of());
-            for (int from = 0; from < all.size(); from += BanResources.MAX_ADDRESSES) {
-                JsonNode answer = send(process, resource, all, from, length.get());
-                for (String line :
-                        ProcessApi.bind(answer, BanResources.Warnings.class).warnings()) {
-                    context.err().println("scrimp: warning: " + line);
-                }
-                ReplicatedReply stored = ProcessApi.bind(answer, ReplicatedReply.class);
-                worst = stored.missing().size() >= worst.missing().size() ? stored : worst;
-            }
-            context.out()
-                    .println(done + " " + (all.size() == 1 ? all.get(0) : all.size() + " addresses")
-                            + length.get().map(time -> " for " + time).orElse("") + ": "
-                            + worst.message());
+            change(context.loadBalancer(flags), all, undo.getAsBoolean(), CommandSpecs.value(length));
             return ExitCode.OK;
         });
+    }
+
+    private void change(ProcessApi process, List<Network> all, boolean undo, Optional<String> length) {
+        ReplicatedReply worst = new ReplicatedReply("the list is empty", false, List.of(), Map.of());
+        for (int from = 0; from < all.size(); from += BanResources.MAX_ADDRESSES) {
+            JsonNode answer = send(process, undo ? "/api/v1/unbans" : BANS, all, from, length);
+            for (String line :
+                    ProcessApi.bind(answer, BanResources.Warnings.class).warnings()) {
+                context.err().println("scrimp: warning: " + line);
+            }
+            ReplicatedReply stored = ProcessApi.bind(answer, ReplicatedReply.class);
+            worst = stored.missing().size() >= worst.missing().size() ? stored : worst;
+        }
+        context.out()
+                .println((undo ? "Unbanned " : "Banned ") + (all.size() == 1 ? all.get(0) : all.size() + " addresses")
+                        + length.map(time -> " for " + time).orElse("") + ": "
+                        + worst.message());
     }
 
     /** Sends one batch of addresses, starting at index {@code from}. */
@@ -146,22 +157,6 @@ public record BanCommands(CommandContext context) {
         }
     }
 
-    public CommandSpec list() {
-        CommandSpec spec = CommandSpecs.create(
-                "bans", "Lists the bans.", "", "Example:  scrimp bans", "          scrimp bans 203.0.113.7 --json");
-        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = addresses(spec, "0..1", "Lists only the bans that cover this address");
-        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
-            String query = given(named).stream()
-                    .findFirst()
-                    .map(one -> "?address=" + one)
-                    .orElse("");
-            print(context.loadBalancer(flags), query, json.getAsBoolean());
-            return ExitCode.OK;
-        });
-    }
-
     /** Prints the bans page by page, because the whole list may not fit in the CLI's memory. */
     private void print(ProcessApi process, String query, boolean json) {
         BanResources.Page page = process.get(BANS + query, BanResources.Page.class);
@@ -179,7 +174,7 @@ public record BanCommands(CommandContext context) {
                                         ban.address(),
                                         ban.source(),
                                         ban.since(),
-                                        ban.until().map(Instant::toString).orElse("unban")));
+                                        ban.until().map(Instant::toString).orElse("lifted")));
                 separator = ",\n";
             }
             context.out().print(text);
@@ -191,19 +186,6 @@ public record BanCommands(CommandContext context) {
         }
         context.out().print(json ? "\n]}\n" : "");
         context.out().flush();
-    }
-
-    private static PositionalParamSpec addresses(CommandSpec spec, String arity, String description) {
-        PositionalParamSpec addresses = PositionalParamSpec.builder()
-                .paramLabel("ADDRESS")
-                .index(arity.endsWith("*") ? arity : "0")
-                .arity(arity)
-                .type(List.class)
-                .auxiliaryTypes(String.class)
-                .description(description)
-                .build();
-        spec.addPositional(addresses);
-        return addresses;
     }
 
     /**

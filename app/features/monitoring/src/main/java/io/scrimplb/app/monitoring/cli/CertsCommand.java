@@ -1,0 +1,57 @@
+package io.scrimplb.app.monitoring.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.certificates.CertificateSource;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.routing.status.CertificateEntry;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Implements {@code scrimp certs}, which lists the certificates of all load balancers. */
+public record CertsCommand(CommandContext context) {
+
+    private record Listing(List<CertificateEntry> certificates) {}
+
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "certs", "Lists the certificates, and says why any are missing.", "", "Example:  scrimp certs");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
+        return CommandSpecs.runs(spec, () -> {
+            JsonNode response = context.loadBalancer(flags).get("/api/v1/certificates");
+            if (json.getAsBoolean()) {
+                context.out().println(response.toPrettyString());
+            } else {
+                print(ProcessApi.bind(response, Listing.class).certificates());
+            }
+            return ExitCode.OK;
+        });
+    }
+
+    private void print(List<CertificateEntry> certificates) {
+        if (certificates.isEmpty()) {
+            context.out().println("There are no certificates. To get them, run 'scrimp lb' with --acme EMAIL.");
+            return;
+        }
+        TextTable table = new TextTable("HOSTS", "SOURCE", "EXPIRES", "STATE");
+        for (CertificateEntry certificate : certificates) {
+            Instant end = certificate.notAfter();
+            boolean selfSigned = certificate.source().equals(CertificateSource.SELF_SIGNED.label());
+            table.row(
+                    certificate.hosts().isEmpty() ? certificate.name() : String.join(", ", certificate.hosts()),
+                    certificate.source(),
+                    end == null ? "-" : LocalDate.ofInstant(end, ZoneOffset.UTC).toString(),
+                    certificate.problem().orElse(selfSigned ? "not trusted by clients" : "ok"));
+        }
+        table.lines().forEach(context.out()::println);
+    }
+}
