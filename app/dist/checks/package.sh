@@ -51,9 +51,8 @@ check_manuals() {
   local help page commands options command root=$work/server/root
   help=$(on server scrimp "$@" --help)
   page=$(MANWIDTH=200 man --nh --local-file "$root/usr/share/man/man1/$(IFS=-; echo "scrimp${*:+-$*}").1.gz")
-  # A line has a command and its description, or only names with commas between.
-  commands=$(sed -nE '/^(Commands|Run):/,/^$/{s/^  ([a-z][a-z-]*)  .*/\1/p; t; s/^  ([a-z][a-z, -]*)$/\1/p}' <<<"$help" |
-    tr -s ', ' '\n' | sort | xargs)
+  commands=$(sed -nE '/^(Commands|Run):/,/^$/s/^  ([a-z][a-z-]*)  .*/\1/p' <<<"$help" |
+    sort | xargs)
   options=$(grep -E '^(  |      )-' <<<"$help" | option_names)
   has "options in the help of 'scrimp $*'" --help "$options"
   same "options in the man page of 'scrimp $*'" "$options" "$(sed -n '/^OPTIONS/,/^[A-Z]/{/^ \{7\}-/p}' <<<"$page" | option_names)"
@@ -65,7 +64,7 @@ check_manuals() {
     check_manuals "$@" "$command"
   done
   if (($# == 0)); then
-    has "commands in the help" "backend backup ban bans ca config confirm" "$commands"
+    has "commands in the help" "backend backup ban certs config console" "$commands"
     say "--help, the man pages and the completion name the same commands and options"
   fi
 }

@@ -109,7 +109,9 @@ final class ScrimpProgram {
             top.addSubcommand(name, command);
         }
         if (!topNames.contains(first)) {
-            top.addSubcommand("help", new CommandLine(new CommandLine.HelpCommand()));
+            var help = new CommandLine(new CommandLine.HelpCommand());
+            help.getCommandSpec().usageMessage().hidden(true);
+            top.addSubcommand("help", help);
         }
         CommandLine program = new CommandLine(top);
         program.setOut(context.out());
