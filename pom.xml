@@ -10,6 +10,7 @@
   <description>A load balancer in one jar: backends announce themselves, Netty forwards</description>
 
   <modules>
+    <module>app/io</module>
     <module>seed</module>
     <module>membership</module>
     <module>proxy-core</module>
@@ -77,7 +78,7 @@
       <!-- Test code that all modules share: io.scrimplb.testing. Nothing else of the module comes with it. -->
       <dependency>
         <groupId>io.scrimplb</groupId>
-        <artifactId>scrimp-seed</artifactId>
+        <artifactId>scrimp-io</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
         <scope>test</scope>

@@ -16,6 +16,7 @@
     <module>model</module>
     <module>core</module>
     <module>routing</module>
+    <module>roles</module>
     <!-- Lists the feature modules. -->
     <module>features</module>
     <!-- Builds the jar. -->
@@ -30,7 +31,7 @@
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-seed</artifactId>
+      <artifactId>scrimp-io</artifactId>
       <type>test-jar</type>
     </dependency>
     <dependency>

@@ -47,7 +47,7 @@
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-seed</artifactId>
+      <artifactId>scrimp-io</artifactId>
       <type>test-jar</type>
     </dependency>
   </dependencies>

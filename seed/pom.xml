@@ -13,6 +13,16 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-io</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-io</artifactId>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
@@ -57,27 +67,6 @@
           <!-- These tests hardly wait, so further virtual machines would only load and compile the same classes again. -->
           <forkCount>2</forkCount>
         </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Test code that all modules share: io.scrimplb.testing. -->
-            <id>shared-tests</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <!-- Also with maven.test.skip: the other modules need the file, even if it is empty. -->
-              <skip>false</skip>
-              <includes>
-                <include>io/scrimplb/testing/**</include>
-                <include>junit-platform.properties</include>
-                <include>META-INF/services/org.junit.*</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>

@@ -20,7 +20,7 @@
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-routing</artifactId>
+      <artifactId>scrimp-roles</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

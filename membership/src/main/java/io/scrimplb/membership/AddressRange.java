@@ -1,6 +1,6 @@
 package io.scrimplb.membership;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.regex.Pattern;

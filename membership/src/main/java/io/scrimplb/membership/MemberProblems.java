@@ -1,6 +1,6 @@
 package io.scrimplb.membership;
 
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

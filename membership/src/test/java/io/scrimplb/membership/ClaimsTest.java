@@ -2,7 +2,7 @@ package io.scrimplb.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -32,7 +32,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.CompiledTls;
 import io.scrimplb.proxy.tls.TlsContextFactory;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -12,8 +12,8 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.function.Consumer;
 

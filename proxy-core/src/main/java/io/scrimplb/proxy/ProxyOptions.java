@@ -4,7 +4,7 @@ import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.tls.TlsLibrary;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.time.Duration;
 import java.util.List;
 

@@ -2,12 +2,12 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.tls.TlsContextFactory;
-import io.scrimplb.proxy.transport.BoundPort;
-import io.scrimplb.proxy.transport.DatagramSockets;
-import io.scrimplb.proxy.transport.DatagramState;
-import io.scrimplb.proxy.transport.InheritedSockets;
-import io.scrimplb.proxy.transport.ListenAddress;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.port.BoundPort;
+import io.scrimplb.proxy.transport.port.DatagramSockets;
+import io.scrimplb.proxy.transport.port.DatagramState;
+import io.scrimplb.proxy.transport.port.InheritedSockets;
+import io.scrimplb.proxy.transport.port.ListenAddress;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.proxy.udp.UdpPort;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.scrimplb.seed;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.scrimplb.seed;
 
-import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.io.Backoff;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

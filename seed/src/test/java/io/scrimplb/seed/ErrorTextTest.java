@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.JsonErrorText;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.JsonErrorText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.URI;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class SeedArchitectureTest {
     private static final String SEED = "io.scrimplb.seed";
     private static final List<String> LIBRARIES = List.of(
-            SEED + ".io", "java..", "javax.naming..", "com.fasterxml.jackson..", "org.slf4j..", "org.jspecify..");
+            "io.scrimplb.io", "java..", "javax.naming..", "com.fasterxml.jackson..", "org.slf4j..", "org.jspecify..");
     private static final JavaClasses CLASSES = new ClassFileImporter()
             .withImportOption(new ImportOption.DoNotIncludeTests())
             .importPackages(SEED);

@@ -1,11 +1,11 @@
 package io.scrimplb.membership.announce;
 
+import io.scrimplb.io.Backoff;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.wire.WireMessage;
-import io.scrimplb.seed.io.Backoff;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;

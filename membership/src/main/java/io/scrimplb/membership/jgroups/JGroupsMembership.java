@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.io.Backoff;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -26,7 +27,6 @@ import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.transport.SafeMessages;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.io.Backoff;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;

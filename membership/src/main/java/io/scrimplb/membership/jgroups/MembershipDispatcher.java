@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -16,7 +17,6 @@ import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.wire.WireLimits;
-import io.scrimplb.seed.io.FailureLog;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;

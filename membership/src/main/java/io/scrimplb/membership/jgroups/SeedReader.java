@@ -1,11 +1,11 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedCorruptException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.io.FailureLog;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.scrimplb.membership.transport;
 
-import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.io.Backoff;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Iterator;

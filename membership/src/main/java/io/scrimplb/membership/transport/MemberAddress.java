@@ -1,9 +1,9 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.VisibleCharacters;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
-import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.seed.io.VisibleCharacters;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

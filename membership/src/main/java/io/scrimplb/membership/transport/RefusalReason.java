@@ -1,6 +1,6 @@
 package io.scrimplb.membership.transport;
 
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.util.Arrays;
 import java.util.Optional;
 

@@ -1,11 +1,11 @@
 package io.scrimplb.membership.wire;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.Optional;
 import java.util.regex.Pattern;

@@ -2,6 +2,7 @@ package io.scrimplb.membership.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
@@ -17,7 +18,6 @@ import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.wire.DecodedMessage;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.JsonTrees;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.DrainProgress;
@@ -13,8 +15,6 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

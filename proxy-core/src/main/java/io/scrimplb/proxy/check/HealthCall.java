@@ -8,7 +8,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

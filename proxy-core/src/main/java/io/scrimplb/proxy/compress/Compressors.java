@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.compress;
 
-import io.scrimplb.proxy.transport.MemoryBudget;
-import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.compress;
 
 import io.scrimplb.proxy.http.AcceptEncoding;
 import io.scrimplb.proxy.http.HeaderEdit;
-import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.loop.Footprint;
 import java.util.ArrayList;
 import java.util.List;
 

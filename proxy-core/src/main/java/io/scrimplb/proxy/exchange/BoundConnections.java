@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.loop.Footprint;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

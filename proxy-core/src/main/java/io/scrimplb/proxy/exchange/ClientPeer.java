@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.tls.TlsSession;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;

@@ -8,8 +8,8 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.relay.ByteRelay;
 import org.jspecify.annotations.Nullable;
 
 /**

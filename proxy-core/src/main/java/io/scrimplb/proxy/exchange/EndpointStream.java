@@ -3,7 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.transport.HostSilence;
+import io.scrimplb.proxy.transport.socket.HostSilence;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,8 +2,8 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.transport.MinimumRate;
-import io.scrimplb.proxy.transport.StallTimer;
+import io.scrimplb.proxy.transport.loop.MinimumRate;
+import io.scrimplb.proxy.transport.loop.StallTimer;
 import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
 

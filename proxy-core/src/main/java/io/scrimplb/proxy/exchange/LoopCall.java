@@ -5,7 +5,7 @@ import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.nio.ByteBuffer;
 import java.util.List;
 

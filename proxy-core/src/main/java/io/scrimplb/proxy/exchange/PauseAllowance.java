@@ -2,9 +2,9 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.transport.HostSilence;
-import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.HostSilence;
 
 /**
  * Lets a client pause a download for longer than the idle timeout, as video players do. The allowance applies until the

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;

@@ -15,7 +15,7 @@ import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.tls.TlsSession;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;

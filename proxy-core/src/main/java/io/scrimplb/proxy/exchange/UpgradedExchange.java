@@ -2,8 +2,8 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.ResponseHead;
-import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.relay.ByteRelay;
 import io.scrimplb.proxy.upstream.Attempt;
 import java.net.InetAddress;
 import java.util.function.Predicate;

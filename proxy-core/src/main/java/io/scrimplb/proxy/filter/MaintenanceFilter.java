@@ -3,7 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;

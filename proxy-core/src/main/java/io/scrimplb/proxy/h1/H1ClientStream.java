@@ -15,11 +15,11 @@ import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.tls.TlsSession;
-import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.KernelSocket;
-import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.SendBuffer;
-import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
+import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.relay.ByteRelay;
+import io.scrimplb.proxy.transport.socket.KernelSocket;
 import org.jspecify.annotations.Nullable;
 
 /**

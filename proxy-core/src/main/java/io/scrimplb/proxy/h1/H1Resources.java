@@ -14,7 +14,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.proxy.upstream.PendingConnection;
 import io.scrimplb.proxy.upstream.Upstream;

@@ -7,7 +7,7 @@ import io.scrimplb.proxy.exchange.OutgoingRequest;
 import io.scrimplb.proxy.http.ChunkedBody;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.TrailerFields;
-import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

@@ -19,8 +19,8 @@ import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.CertificateTable;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.time.Duration;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.h2;
 
 import io.scrimplb.proxy.filter.TokenBuckets;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.util.concurrent.ThreadLocalRandom;
 

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.h2;
 
-import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
 
 /**
  * Discards the rest of a request body after the response has already been sent.

@@ -2,8 +2,8 @@ package io.scrimplb.proxy.h2;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.routing.Snapshot.Deadlines;
-import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.StallTimer;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.StallTimer;
 
 /** Detects timeouts on a client's HTTP/2 connection. Times are {@link System#nanoTime()} values. */
 final class ConnectionDeadlines {

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.h2;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -13,7 +13,7 @@ import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.scrimplb.proxy.transport.Http2Frames;
+import io.scrimplb.proxy.transport.stream.Http2Frames;
 
 /**
  * Serializes frames (RFC 9113, 6) into a connection's {@link FrameOutput}, avoiding an allocation and a socket write

@@ -21,7 +21,7 @@ import io.netty.handler.codec.http2.Http2PromisedRequestVerifier;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.UniformStreamByteDistributor;
-import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.loop.Footprint;
 import java.util.List;
 import java.util.function.LongSupplier;
 

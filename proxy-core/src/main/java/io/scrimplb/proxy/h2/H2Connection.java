@@ -9,8 +9,8 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.routing.Snapshot;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.SweepableHandler;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.SweepableHandler;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

@@ -13,8 +13,8 @@ import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.HostSilence;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.socket.HostSilence;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP/2 stream to an endpoint. It carries one request and its response. */

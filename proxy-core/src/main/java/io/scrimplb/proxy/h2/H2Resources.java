@@ -2,8 +2,8 @@ package io.scrimplb.proxy.h2;
 
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeResources;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.h2;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

@@ -14,7 +14,7 @@ import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.upstream.PendingConnection;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.io.IOException;

@@ -9,12 +9,12 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Error;
-import io.scrimplb.proxy.transport.ByteRelay;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.HeldInput;
-import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.HeldInput;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
+import io.scrimplb.proxy.transport.relay.ByteRelay;
 import java.net.InetAddress;
 import java.util.function.Predicate;
 

@@ -7,7 +7,7 @@ import io.netty.channel.RecvByteBufAllocator;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.http.TrailerFields;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.h3;
 
-import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package io.scrimplb.proxy.h3;
 
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.http;
 
 import io.netty.util.NetUtil;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;

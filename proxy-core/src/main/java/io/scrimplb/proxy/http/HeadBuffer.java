@@ -2,7 +2,7 @@ package io.scrimplb.proxy.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.loop.SendBuffer;
 import java.util.Arrays;
 
 /** A reusable, growable buffer for an outgoing head and the start of its body. Not thread-safe. */

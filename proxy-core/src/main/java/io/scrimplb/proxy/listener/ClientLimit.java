@@ -3,9 +3,9 @@ package io.scrimplb.proxy.listener;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.FileLimit;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.FileLimit;
 import java.net.InetAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 

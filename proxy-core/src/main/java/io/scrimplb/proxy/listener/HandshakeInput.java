@@ -6,8 +6,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.codec.DecoderException;
 import io.scrimplb.proxy.tls.ClientHelloReader;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.MemoryLedger;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.MemoryLedger;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 

@@ -10,7 +10,7 @@ import io.scrimplb.proxy.h2.TlsEndpointConnections;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 
 /** The objects shared by all client connections on one event loop. */
 record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resources h1, H2Resources h2) {

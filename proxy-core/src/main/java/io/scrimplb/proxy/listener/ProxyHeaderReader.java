@@ -7,10 +7,10 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.ProxyHeaderParser;
-import io.scrimplb.proxy.transport.SweepableHandler;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ProxyHeaderParser;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.SweepableHandler;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 

@@ -6,8 +6,8 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.DatagramService;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.port.DatagramService;
 import java.net.InetAddress;
 import java.util.List;
 

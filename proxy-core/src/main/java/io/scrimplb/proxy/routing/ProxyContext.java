@@ -4,7 +4,7 @@ import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StripedCounters;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.time.Duration;
 import java.util.function.Supplier;

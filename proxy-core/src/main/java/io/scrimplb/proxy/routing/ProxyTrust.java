@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.http.IdentityHeaders;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 
 /**
  * Specifies which front-end proxies are trusted, and for what. Immutable.

@@ -5,7 +5,7 @@ import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.tls.CertificateTable;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.HashSet;

@@ -5,7 +5,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Optional;

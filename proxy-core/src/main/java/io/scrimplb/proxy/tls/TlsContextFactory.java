@@ -3,7 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.tls;
 
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslProvider;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.Locale;
 import org.slf4j.Logger;

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.scrimplb.proxy.transport.HeldInput;
+import io.scrimplb.proxy.transport.loop.HeldInput;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -18,6 +18,13 @@ import io.netty.channel.socket.DatagramChannel;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryLedger;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
+import io.scrimplb.proxy.transport.socket.KernelSocket;
+import io.scrimplb.proxy.transport.socket.SocketApi;
+import io.scrimplb.proxy.transport.socket.TcpKeepAlive;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -340,7 +347,7 @@ public final class Dialer implements LocalEndpoint.Finder {
      * <p>These sockets stay open after a failed write, so that a response can still be read. For example, an endpoint
      * may reject an upload by sending an error and refusing the rest of the body.
      */
-    Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
+    public Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
         ChannelFactory<Channel> channels = () -> {
             Channel socket = api.client();
             prepare.accept(socket);
@@ -368,7 +375,7 @@ public final class Dialer implements LocalEndpoint.Finder {
                 .disableResolver()
                 .group(loop.executor())
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, millis(timeout))
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK)
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, MemoryLedger.WATER_MARK)
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE);
     }
 

@@ -2,9 +2,16 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
-import io.netty.channel.WriteBufferWaterMark;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
+import io.scrimplb.proxy.transport.loop.FailFastLoops;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryLedger;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
+import io.scrimplb.proxy.transport.socket.KernelPipes;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -13,15 +20,6 @@ import org.slf4j.LoggerFactory;
 
 /** The event loops of a proxy, and the socket API that they use. */
 public final class EventLoops implements AutoCloseable {
-    /**
-     * The backpressure thresholds for write buffers. The proxy stops reading from the sender at the high mark, and
-     * resumes at the low mark.
-     *
-     * <p>The marks are normally 64 and 128 KB, enough for a fast network. They are lower if the JVM has less than 64 MB
-     * of direct memory, which slow readers could otherwise exhaust.
-     */
-    static final WriteBufferWaterMark WATER_MARK =
-            new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 
@@ -31,7 +29,7 @@ public final class EventLoops implements AutoCloseable {
     private final MemoryBudget memory;
     private final Dialer dialer;
 
-    EventLoops(SocketApi api, int count, KernelPipes pipes) {
+    public EventLoops(SocketApi api, int count, KernelPipes pipes) {
         ConnectFailures.initialize();
         this.api = api;
         this.group = new FailFastLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
@@ -48,7 +46,7 @@ public final class EventLoops implements AutoCloseable {
 
     /** Applies the water marks and {@link TightAllocator} to a channel that was not created by {@link Dialer}. */
     public static void limitBuffers(Channel channel) {
-        channel.config().setWriteBufferWaterMark(WATER_MARK).setAllocator(TightAllocator.INSTANCE);
+        channel.config().setWriteBufferWaterMark(MemoryLedger.WATER_MARK).setAllocator(TightAllocator.INSTANCE);
     }
 
     /**

@@ -4,6 +4,8 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.spec.LocalEndpoint;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.spec.LocalEndpoint;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.concurrent.CompletableFuture;
 
 /** An application that listens on a Unix socket. Thread-safe. */

@@ -1,6 +1,6 @@
 /**
- * The event loops and low-level networking. This includes listening sockets, periodic timeout checks, shared buffers,
- * byte relaying and the PROXY protocol.
+ * The event loops of a proxy, and the connections that they open to endpoints. The packages below have the other low-
+ * level networking.
  */
 @NullMarked
 package io.scrimplb.proxy.transport;

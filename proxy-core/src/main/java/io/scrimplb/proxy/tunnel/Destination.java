@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.ChannelHandler;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.net.InetSocketAddress;
 import java.util.List;
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
-import io.scrimplb.proxy.transport.ByteAllowance;
+import io.scrimplb.proxy.transport.stream.ByteAllowance;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

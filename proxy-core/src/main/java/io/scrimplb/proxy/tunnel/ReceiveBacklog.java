@@ -1,9 +1,9 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
-import io.scrimplb.proxy.transport.ByteQueue;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.stream.ByteQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 

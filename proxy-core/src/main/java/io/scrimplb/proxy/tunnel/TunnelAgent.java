@@ -2,11 +2,11 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.MemoryBudget;
-import io.scrimplb.proxy.transport.SocketApi;
-import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;

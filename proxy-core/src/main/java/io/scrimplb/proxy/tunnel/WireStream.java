@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.scrimplb.proxy.transport.TunnelException;
-import io.scrimplb.proxy.transport.WindowEstimator;
+import io.scrimplb.proxy.transport.loop.WindowEstimator;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.scrimplb.proxy.udp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import io.scrimplb.proxy.transport.ByteAllowance;
-import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.stream.ByteAllowance;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 

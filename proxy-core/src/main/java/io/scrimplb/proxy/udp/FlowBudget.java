@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.udp;
 
-import io.scrimplb.proxy.transport.ByteAllowance;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.FileLimit;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.MemoryBudget;
-import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.socket.FileLimit;
+import io.scrimplb.proxy.transport.stream.ByteAllowance;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**

@@ -2,8 +2,8 @@ package io.scrimplb.proxy.udp;
 
 import io.netty.channel.socket.DatagramPacket;
 import io.scrimplb.proxy.telemetry.DropReason;
-import io.scrimplb.proxy.transport.ProxyHeader;
-import io.scrimplb.proxy.transport.ProxyHeaderParser;
+import io.scrimplb.proxy.transport.address.ProxyHeader;
+import io.scrimplb.proxy.transport.address.ProxyHeaderParser;
 import io.scrimplb.proxy.tunnel.Destination;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

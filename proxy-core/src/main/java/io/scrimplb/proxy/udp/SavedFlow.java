@@ -2,8 +2,8 @@ package io.scrimplb.proxy.udp;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
-import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.port.DatagramState;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URLDecoder;

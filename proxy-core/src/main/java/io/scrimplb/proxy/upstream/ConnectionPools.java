@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.Sweepable;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;

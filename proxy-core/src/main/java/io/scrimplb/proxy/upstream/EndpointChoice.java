@@ -6,7 +6,7 @@ import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.health.Standing;
 import io.scrimplb.proxy.telemetry.EndpointFact;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.spec.QueueSpec;
-import io.scrimplb.proxy.transport.ClientAddresses;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.spec.QueueSpec;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
@@ -112,7 +112,7 @@ public final class RequestQueue {
      * Adds a request to the queue.
      *
      * @param wakeUp called on the event loop when an endpoint may be available, or when the request is evicted
-     * @param client identifies the client; see {@link io.scrimplb.proxy.transport.ClientAddresses#network}
+     * @param client identifies the client; see {@link io.scrimplb.proxy.transport.address.ClientAddresses#network}
      * @param before null for a new request. A requeued request passes its old waiter to keep its position
      * @param max the capacity of the queue
      * @return null if the queue is full

@@ -19,7 +19,7 @@ import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;

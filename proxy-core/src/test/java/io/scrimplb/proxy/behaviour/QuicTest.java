@@ -34,7 +34,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
-import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;

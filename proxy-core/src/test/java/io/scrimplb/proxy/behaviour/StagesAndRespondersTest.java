@@ -23,7 +23,7 @@ import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

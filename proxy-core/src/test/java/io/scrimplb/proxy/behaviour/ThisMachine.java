@@ -3,7 +3,7 @@ package io.scrimplb.proxy.behaviour;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 
 /** Checks what the machine offers, and skips tests that need more. */
 public final class ThisMachine {

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.h2;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.loop.LingeringClose;
 import org.junit.jupiter.api.Test;
 
 final class BodyDiscarderTest {

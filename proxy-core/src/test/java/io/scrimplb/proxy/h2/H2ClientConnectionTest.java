@@ -14,7 +14,7 @@ import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.transport.DetachedLoop;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;

@@ -4,8 +4,8 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -5,7 +5,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.telemetry.AccessLog;
-import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.loop.Loop;
 import java.time.Duration;
 
 /** A connection that does nothing by itself. */

@@ -17,7 +17,7 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.BrokenCertificate;
 import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import io.scrimplb.testing.Hellos;
 import java.time.Duration;
 import java.util.Map;

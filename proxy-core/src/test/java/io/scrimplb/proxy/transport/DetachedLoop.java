@@ -1,6 +1,9 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.channel.DefaultEventLoop;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.socket.KernelPipes;
 
 /** Creates event loops that never run a task, for tests that need one only as a parameter and use its objects themselves. */
 public final class DetachedLoop {
@@ -15,7 +18,7 @@ public final class DetachedLoop {
         return make(new MemoryBudget(1, 1L << 30, bytes, 1L << 30));
     }
 
-    static Loop make(MemoryBudget budget) {
+    public static Loop make(MemoryBudget budget) {
         return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget);
     }
 

@@ -2,6 +2,9 @@ package io.scrimplb.proxy.transport;
 
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.loop.Sweepable;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;

@@ -2,7 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.scrimplb.proxy.transport.ProxyHeaderParser.Verdict;
+import io.scrimplb.proxy.transport.address.ProxyHeaderParser.Verdict;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** An independent parser that follows the specification, with regular expressions and offsets. Needs all bytes at once. */
-final class ReferenceProxyHeader {
+public final class ReferenceProxyHeader {
     /** The result of a parser: verdict, content, and the number of bytes read; -1 if the input is refused. */
-    record Reading(Verdict verdict, String said, int taken) {}
+    public record Reading(Verdict verdict, String said, int taken) {}
 
     private static final String PORT = "(0|[1-9][0-9]{0,4})";
     private static final String OCTET = "(?:25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])";
@@ -21,7 +21,7 @@ final class ReferenceProxyHeader {
     private static final Pattern TCP = Pattern.compile(
             "PROXY (?:TCP4 (" + FOUR + ") (" + FOUR + ")|TCP6 ([0-9a-fA-F:.]+) ([0-9a-fA-F:.]+)) " + PORT + " " + PORT);
 
-    static Reading read(byte[] bytes) {
+    public static Reading read(byte[] bytes) {
         String text = new String(bytes, ISO_8859_1);
         String signature = "\r\n\r\n\0\r\nQUIT\n";
         for (String beginning : List.of("PROXY ", signature)) {

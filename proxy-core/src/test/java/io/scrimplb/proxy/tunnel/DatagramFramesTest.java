@@ -7,7 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.scrimplb.proxy.transport.ByteAllowance;
+import io.scrimplb.proxy.transport.stream.ByteAllowance;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;

@@ -3,9 +3,9 @@ package io.scrimplb.proxy.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.MemoryBudget;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.loop.Footprint;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import org.junit.jupiter.api.Test;
 
 class FlowBudgetTest {

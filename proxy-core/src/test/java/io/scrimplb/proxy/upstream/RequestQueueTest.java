@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;

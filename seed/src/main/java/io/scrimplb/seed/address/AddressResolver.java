@@ -1,7 +1,7 @@
 package io.scrimplb.seed.address;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.Environment;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;

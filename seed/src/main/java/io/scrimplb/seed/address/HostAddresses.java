@@ -1,6 +1,6 @@
 package io.scrimplb.seed.address;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.Inet6Address;

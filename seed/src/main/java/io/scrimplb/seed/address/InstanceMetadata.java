@@ -1,7 +1,7 @@
 package io.scrimplb.seed.address;
 
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.Environment;
-import io.scrimplb.seed.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

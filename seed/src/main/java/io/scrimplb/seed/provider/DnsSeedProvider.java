@@ -1,11 +1,11 @@
 package io.scrimplb.seed.provider;
 
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
-import io.scrimplb.seed.io.IoErrorText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,5 +1,6 @@
 package io.scrimplb.seed.provider;
 
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
@@ -10,7 +11,6 @@ import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.seed.SeedVersion;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

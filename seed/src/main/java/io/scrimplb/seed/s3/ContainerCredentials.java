@@ -1,9 +1,9 @@
 package io.scrimplb.seed.s3;
 
+import io.scrimplb.io.BoundedHttpClient;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.SeedException;
-import io.scrimplb.seed.io.BoundedHttpClient;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -1,8 +1,8 @@
 package io.scrimplb.seed.s3;
 
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.SeedException;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

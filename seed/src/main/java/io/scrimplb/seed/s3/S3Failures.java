@@ -1,7 +1,7 @@
 package io.scrimplb.seed.s3;
 
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.SeedException;
-import io.scrimplb.seed.io.BoundedHttpClient;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,5 +1,6 @@
 package io.scrimplb.seed.s3;
 
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
@@ -11,7 +12,6 @@ import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.seed.SeedVersion;
-import io.scrimplb.seed.io.BoundedHttpClient;
 import java.io.IOException;
 import java.time.Clock;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package io.scrimplb.seed.address;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.util.LinkedHashMap;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.seed.ConcurrentWriters;
 import io.scrimplb.seed.Environment;
 import io.scrimplb.seed.ProviderConfig;
@@ -20,7 +21,6 @@ import io.scrimplb.seed.SeedPublisher.PushResult;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedVersion;
-import io.scrimplb.seed.io.BoundedHttpClient;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.net.URI;

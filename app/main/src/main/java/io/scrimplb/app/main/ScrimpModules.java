@@ -8,7 +8,7 @@ import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.monitoring.MonitoringModule;
-import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import java.util.ArrayList;
 import java.util.List;

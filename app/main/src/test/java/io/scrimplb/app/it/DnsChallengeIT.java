@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

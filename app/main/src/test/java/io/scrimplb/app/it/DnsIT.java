@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.fleet.DnsFeature;
 import io.scrimplb.app.main.balancer.LoadBalancer;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.DatagramPacket;

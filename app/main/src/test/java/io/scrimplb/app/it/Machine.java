@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

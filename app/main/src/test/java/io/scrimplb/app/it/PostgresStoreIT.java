@@ -21,7 +21,7 @@ import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.fleet.postgresql.PostgresStore;
 import io.scrimplb.app.fleet.postgresql.StoreMaintenance;
-import io.scrimplb.app.routing.balancer.ActiveConfig;
+import io.scrimplb.app.roles.balancer.ActiveConfig;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.RandomAccessFile;

@@ -15,7 +15,7 @@ import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

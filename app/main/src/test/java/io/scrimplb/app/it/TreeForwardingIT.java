@@ -18,7 +18,7 @@ import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -11,7 +11,7 @@ public final class BuiltModules {
 
     private BuiltModules() {}
 
-    /** The names of the feature modules. Each is also the name of a directory of {@code app}, and of a package. */
+    /** The names of the feature modules. Each is also the name of a directory of {@code app/features}, and of a package. */
     public static List<String> names() {
         return ScrimpModules.ALL.stream()
                 .map(module -> module.getClass().getPackageName().replace("io.scrimplb.app.", ""))

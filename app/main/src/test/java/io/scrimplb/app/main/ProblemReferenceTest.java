@@ -10,7 +10,7 @@ import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.routing.registry.RegistryProblem;
+import io.scrimplb.app.routing.planner.RegistryProblem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

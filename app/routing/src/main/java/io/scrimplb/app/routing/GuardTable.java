@@ -12,7 +12,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
-import io.scrimplb.app.routing.registry.Guard;
+import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.registry.Registry;
 import java.time.Duration;
 import java.util.List;

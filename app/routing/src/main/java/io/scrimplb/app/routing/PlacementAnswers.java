@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.app.routing.registry.Guard;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;

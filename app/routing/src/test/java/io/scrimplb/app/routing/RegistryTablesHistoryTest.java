@@ -8,7 +8,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.RegistryAccess;
-import io.scrimplb.app.routing.registry.Guard;
+import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.app.routing.registry.TestCluster;

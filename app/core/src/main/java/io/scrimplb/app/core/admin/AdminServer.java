@@ -18,7 +18,7 @@ import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.proxy.transport.FailFastLoops;
+import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
 import java.net.BindException;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.admin;
 
-import io.scrimplb.seed.io.JsonBinding;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.JsonTrees;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;

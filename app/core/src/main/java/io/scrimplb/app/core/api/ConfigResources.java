@@ -17,7 +17,7 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;

@@ -3,7 +3,7 @@ package io.scrimplb.app.core.api;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.Reload;
+import io.scrimplb.app.core.config.load.Reload;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.List;

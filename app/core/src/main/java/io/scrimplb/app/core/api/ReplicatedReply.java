@@ -3,7 +3,7 @@ package io.scrimplb.app.core.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.util.List;
 import java.util.Map;
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.spec.CertificateSpec;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.AccessDeniedException;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.ConfigException;
-import io.scrimplb.app.core.config.ConfigLoader;
-import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.io.BufferedReader;
 import java.io.IOException;

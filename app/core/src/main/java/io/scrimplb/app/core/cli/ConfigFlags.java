@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.ApplicationFlag;
-import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.List;

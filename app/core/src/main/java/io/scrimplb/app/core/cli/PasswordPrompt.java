@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.PasswordHashes;
+import io.scrimplb.app.core.config.settings.PasswordHashes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;

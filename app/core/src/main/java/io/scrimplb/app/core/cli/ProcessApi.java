@@ -2,13 +2,13 @@ package io.scrimplb.app.core.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.JsonBindingException;
 import io.scrimplb.membership.Role;
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.JsonBinding;
-import io.scrimplb.seed.io.JsonBindingException;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

@@ -2,15 +2,15 @@ package io.scrimplb.app.core.cli;
 
 import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.core.config.AdminConfig;
-import io.scrimplb.app.core.config.ConfigLoader;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

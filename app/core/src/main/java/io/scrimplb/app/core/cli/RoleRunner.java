@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.cli;
 
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 
 /**
  * Runs a load balancer, a backend or the demo on behalf of a command. Each run method blocks until the process should

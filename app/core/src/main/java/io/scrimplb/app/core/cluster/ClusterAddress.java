@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.cluster;
 
 import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;

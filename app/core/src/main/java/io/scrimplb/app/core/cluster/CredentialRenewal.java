@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.io.Backoff;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
@@ -11,7 +12,6 @@ import io.scrimplb.membership.trust.MachineKey;
 import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.membership.trust.TrustException;
 import io.scrimplb.seed.Seed;
-import io.scrimplb.seed.io.Backoff;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.AddedDirs;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.TunnelMode;

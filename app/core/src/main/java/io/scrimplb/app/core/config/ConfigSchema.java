@@ -40,7 +40,7 @@ public final class ConfigSchema {
     }
 
     /** Returns the sections that belong in {@code load-balancer-config} or in {@code backend-config}, depending on the role. */
-    List<ConfigSection> sections(Role role) {
+    public List<ConfigSection> sections(Role role) {
         return sections.stream()
                 .filter(section -> section.place().role() == role)
                 .toList();
@@ -82,7 +82,7 @@ public final class ConfigSchema {
      * <p>Do not parse with this type, because it contains copies of some {@code Key} constants and lookups will fail.
      * Use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead.
      */
-    ObjectType root() {
+    public ObjectType root() {
         return root;
     }
 
@@ -90,7 +90,7 @@ public final class ConfigSchema {
      * Returns the type with which to parse a key. The type of {@code provider-config} depends on the sibling {@code
      * provider} key.
      */
-    ValueType<?> typeOf(Key<?> key, Values siblings) {
+    public ValueType<?> typeOf(Key<?> key, Values siblings) {
         if (key.type() == ProviderSchema.ANY) {
             return siblings.findWritten(ProviderSchema.PROVIDER_TYPE)
                     .flatMap(ProviderSchema::of)

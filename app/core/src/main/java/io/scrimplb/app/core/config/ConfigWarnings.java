@@ -1,12 +1,17 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.application.ApplicationWarnings;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.core.config.settings.AuthSchema;
+import io.scrimplb.app.core.config.settings.FilterSchema;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMisfit;
-import io.scrimplb.app.model.application.PathText;
-import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
@@ -14,7 +19,6 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.Inet4Address;
-import java.nio.file.Files;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -34,11 +38,12 @@ public final class ConfigWarnings {
     private static final int SHORTEST_IPV6_PREFIX = 7;
 
     private final List<String> warnings = new ArrayList<>();
+    private final ApplicationWarnings applications = new ApplicationWarnings(warnings);
 
     private ConfigWarnings() {}
 
     /** Returns the one-line warnings for a valid configuration. */
-    static List<String> of(Values root, ConfigSchema schema, List<LoginConfig> logins) {
+    public static List<String> of(Values root, ConfigSchema schema, List<LoginConfig> logins) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
         for (Place place : Place.values()) {
@@ -50,11 +55,13 @@ public final class ConfigWarnings {
             found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
         found.checkUnused(balancer);
-        found.checkListFiles(balancer, SettingsSchema.FILTERS);
+        found.applications.checkListFiles(balancer, SettingsSchema.FILTERS);
         for (Values backend : balancer.need(LoadBalancerSchema.STATIC_BACKENDS)) {
-            found.checkListFiles(backend, SettingsSchema.OWN_FILTERS);
+            found.applications.checkListFiles(backend, SettingsSchema.OWN_FILTERS);
         }
-        root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
+        root.need(ScrimpSchema.BACKEND_CONFIG)
+                .need(ScrimpSchema.APPLICATIONS)
+                .forEach(found.applications::checkApplication);
         found.checkLogins(logins, balancer, SettingsSchema.FILTERS, List.of());
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
                 .forEach(backend -> found.checkLogins(
@@ -67,13 +74,6 @@ public final class ConfigWarnings {
                     + AdminConfig.MIN_TOKEN_CHARACTERS
                     + " characters and can be guessed; use a random value, such as the output of 'scrimp" + " secret'");
         }
-        return found.warnings;
-    }
-
-    /** Returns the one-line warnings for an application defined in its own file. */
-    static List<String> ofApplication(Values application) {
-        ConfigWarnings found = new ConfigWarnings();
-        found.checkApplication(application);
         return found.warnings;
     }
 
@@ -131,7 +131,7 @@ public final class ConfigWarnings {
     }
 
     private void checkUnused(Values loadBalancer) {
-        checkBalance(loadBalancer, SettingsSchema.DEFAULTS);
+        applications.checkBalance(loadBalancer, SettingsSchema.DEFAULTS);
         List<String> ignored = LoadBalancerSchema.IGNORED.stream()
                 .filter(loadBalancer::has)
                 .map(Key::name)
@@ -159,32 +159,6 @@ public final class ConfigWarnings {
                         .forEach(line -> warnings.add(entry.path() + ": " + line));
             }
         }
-    }
-
-    private void checkListFiles(Values owner, Key<List<Values>> filters) {
-        for (Values entry : owner.need(filters)) {
-            FilterSchema.listFiles(entry).forEach((file, key) -> {
-                if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
-                    warnings.add(entry.path(key) + ": " + PathText.printable(file)
-                            + " is not a readable file on this machine. Make sure that every load balancer can read it;"
-                            + " otherwise clients get 503");
-                }
-            });
-        }
-    }
-
-    private void checkApplication(Values application) {
-        checkListFiles(application, SettingsSchema.OWN_FILTERS);
-        unused(application, ApplicationSchema.RESOURCES, "it does not limit anything");
-        checkBalance(application, SettingsSchema.OWN);
-    }
-
-    private void checkBalance(Values values, List<Key<?>> keys) {
-        values.written(keys)
-                .find(BalanceSchema.BALANCE, Mapping.class)
-                .map(BalanceSchema::unused)
-                .ifPresent(unused -> unused.forEach(key -> warnings.add(values.path(BalanceSchema.BALANCE) + "."
-                        + key.name() + " has no effect, because the selected policy does not use this key")));
     }
 
     private void unused(Values values, Key<?> key, String consequence) {

@@ -1,6 +1,9 @@
 package io.scrimplb.app.core.config;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.settings.Setting;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -16,11 +19,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Merges two sources of the configuration, such as the environment over a file. */
-final class LayerMerge {
+public final class LayerMerge {
     private LayerMerge() {}
 
     /** Merges two layers. Values in the upper layer take precedence. */
-    static Mapping merge(ConfigSchema schema, Mapping upper, Mapping lower) {
+    public static Mapping merge(ConfigSchema schema, Mapping upper, Mapping lower) {
         Optional<Scalar> provider = upper.find(ScrimpSchema.PROVIDER, Scalar.class);
         boolean otherProvider = provider.isPresent()
                 && lower.find(ScrimpSchema.PROVIDER, Scalar.class)

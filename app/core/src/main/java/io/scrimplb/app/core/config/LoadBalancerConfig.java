@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.membership.AddressRange;

@@ -1,6 +1,12 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.ConfigSection.Place;
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.application.LocalTargetSchema;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.ProxyNetworks;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
+import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Origin;
@@ -21,7 +27,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The keys of {@code load-balancer-config}. */
-final class LoadBalancerSchema {
+public final class LoadBalancerSchema {
     private static final Duration DAY = Duration.ofDays(1);
     private static final long MIN_MEMORY_BYTES = 16L << 20;
 
@@ -82,7 +88,7 @@ final class LoadBalancerSchema {
     /**
      * The list of static backends. Keys that are common to all applications are defined in {@link ApplicationSchema}.
      */
-    static final Key<List<Values>> STATIC_BACKENDS = Key.of(
+    public static final Key<List<Values>> STATIC_BACKENDS = Key.of(
             "static-backends",
             new ListType<>(
                     "static backends",

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -127,7 +129,7 @@ public record Overrides(
      *
      * @param role the role that the flags configure, or empty for both roles
      */
-    Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
+    public Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
         Mapping below = lower;
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         adminAddress.ifPresent(address -> values.put(ScrimpSchema.ADMIN_ADDRESS.name(), Scalar.of(ADMIN, address)));

@@ -1,5 +1,10 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.application.LocalTargetSchema;
+import io.scrimplb.app.core.config.application.SleepSchema;
+import io.scrimplb.app.core.config.file.FileStamp;
+import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -103,7 +108,7 @@ public final class ScrimpSchema {
                     "Port at which others reach this member. Set it if NAT or a container changes the port. 0 means"
                             + " the port on which the member listens.")
             .defaultsTo("0");
-    static final Key<String> PROVIDER = Key.of(
+    public static final Key<String> PROVIDER = Key.of(
                     "provider",
                     ProviderSchema.PROVIDER_TYPE,
                     "Where the addresses of load balancers are stored, so that other members find them. 'dummy' stores nothing.")
@@ -158,7 +163,7 @@ public final class ScrimpSchema {
                             + " these directories. Default: /srv, /var/www and /run/php if Scrimp LB was installed"
                             + " from the Debian package or the archive, otherwise none. 'scrimp add' also allows the"
                             + " paths that you give it."));
-    static final Key<List<Values>> APPLICATIONS = Key.of(
+    public static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
             "Applications on this machine. Run 'scrimp reload' to apply changes.");
@@ -179,12 +184,12 @@ public final class ScrimpSchema {
                     + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only a"
                     + " load balancer on the same machine and sets neither bind-address nor advertise-address."
                     + " Otherwise the default is 'off'.");
-    static final Key<Values> BACKEND_CONFIG = Key.of(
+    public static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
             backendWith(List.of()),
             "The applications of this machine. A backend announces them; a load balancer [serves them itself](../how-to/applications.md).");
 
-    static final ObjectType ROOT = ObjectType.implied(
+    public static final ObjectType ROOT = ObjectType.implied(
             LB,
             BIND_ADDRESS,
             PORT,
@@ -223,7 +228,7 @@ public final class ScrimpSchema {
      * Fills in role-specific defaults for display. If the role is unknown, shows both the load balancer and the backend
      * default.
      */
-    static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
+    public static List<EffectiveValue> withRoleDefaults(List<EffectiveValue> values, Values root, Optional<Role> role) {
         Optional<Role> known = role.or(() -> role(root));
         Map<String, String> defaults = Map.of(
                 PORT.name(), byRole(known, ClusterConfig.LOAD_BALANCER_PORT, ClusterConfig.BACKEND_PORT),
@@ -244,7 +249,7 @@ public final class ScrimpSchema {
         return root.find(LB).map(lb -> lb ? Role.LOAD_BALANCER : Role.BACKEND);
     }
 
-    static ScrimpConfig toConfig(Values root, ConfigSchema schema) {
+    public static ScrimpConfig toConfig(Values root, ConfigSchema schema) {
         Optional<Optional<HostPort>> admin = root.find(ADMIN_ADDRESS);
         Values backend = root.need(BACKEND_CONFIG);
         return new ScrimpConfig(

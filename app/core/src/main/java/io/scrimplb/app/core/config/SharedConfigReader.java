@@ -1,6 +1,16 @@
 package io.scrimplb.app.core.config;
 
-import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.core.config.application.ApplicationChecks;
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.application.DocumentSchema;
+import io.scrimplb.app.core.config.application.LocalTargetSchema;
+import io.scrimplb.app.core.config.settings.FilterSchema;
+import io.scrimplb.app.core.config.settings.Lineage;
+import io.scrimplb.app.core.config.settings.Setting;
+import io.scrimplb.app.core.config.settings.SettingsDocument;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
+import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.core.config.settings.SharedConfig.ApplicationOverride;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
@@ -179,7 +189,7 @@ public final class SharedConfigReader {
             return;
         }
         Values values = read.get();
-        ConfigChecks checks = new ConfigChecks(found);
+        ApplicationChecks checks = new ApplicationChecks(found);
         switch (kind) {
             case DocumentSchema.APPLICATIONS -> {
                 checkName(name, values, found);
@@ -286,7 +296,7 @@ public final class SharedConfigReader {
         ProblemList found = new ProblemList();
         new SchemaReader(found, DocumentSchema::typeOf)
                 .read(new ObjectType(true, SettingsSchema.MERGED), settings, "")
-                .ifPresent(values -> new ConfigChecks(found).checkSettings(values, SettingsSchema.FILTERS));
+                .ifPresent(values -> new ApplicationChecks(found).checkSettings(values, SettingsSchema.FILTERS));
         return found.isEmpty();
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,5 +1,5 @@
 /**
- * Loads the configuration and defines its core keys. Feature modules add their own keys through {@link ConfigSection},
+ * Defines the core keys of the configuration. Feature modules add their own keys through {@link ConfigSection},
  * and {@link ConfigSchema} combines all keys.
  *
  * <p>To add a key:
@@ -20,4 +20,6 @@
 @NullMarked
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.ApplicationDirectoryWatcher;
+import io.scrimplb.app.core.config.load.ConfigLoader;
 import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.dnsprovider;
 
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

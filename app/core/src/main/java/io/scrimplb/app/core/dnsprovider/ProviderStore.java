@@ -1,7 +1,5 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import io.scrimplb.app.core.config.DnsProvider;
-
 /** A DNS provider that can store both the load balancers' address records and ACME challenge records. */
 public interface ProviderStore extends RecordStore, TxtStore {
     /**

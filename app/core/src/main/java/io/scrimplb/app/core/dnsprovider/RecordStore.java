@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import io.scrimplb.app.core.config.DnsProvider;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

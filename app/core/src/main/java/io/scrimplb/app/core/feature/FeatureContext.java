@@ -1,18 +1,18 @@
 package io.scrimplb.app.core.feature;
 
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
-import io.scrimplb.seed.io.FailureLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.feature;
 
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.seed.io.FailureLog;
+import io.scrimplb.io.FailureLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.peers;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.seed.io.JsonBinding;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.JsonTrees;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

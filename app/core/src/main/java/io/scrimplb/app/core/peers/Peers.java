@@ -1,12 +1,12 @@
 package io.scrimplb.app.core.peers;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.io.FailureLog;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MessageSender;
 import io.scrimplb.membership.wire.WireLimits;
-import io.scrimplb.seed.io.FailureLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

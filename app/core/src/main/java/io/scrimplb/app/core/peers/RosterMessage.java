@@ -4,7 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;

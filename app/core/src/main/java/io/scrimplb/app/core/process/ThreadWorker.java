@@ -2,7 +2,7 @@ package io.scrimplb.app.core.process;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
-import io.scrimplb.seed.io.FailureLog;
+import io.scrimplb.io.FailureLog;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.Callable;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.process;
 
-import io.scrimplb.seed.io.FailureLog;
+import io.scrimplb.io.FailureLog;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.store;
 
-import io.scrimplb.app.core.config.Lineage;
+import io.scrimplb.app.core.config.settings.Lineage;
 import io.scrimplb.app.core.process.Difference;
 import java.util.Collections;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.store;
 
-import io.scrimplb.app.core.config.Lineage;
+import io.scrimplb.app.core.config.settings.Lineage;
 import java.util.List;
 import java.util.Optional;
 

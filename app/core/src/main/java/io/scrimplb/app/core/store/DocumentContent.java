@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.seed.io.JsonErrorText;
-import io.scrimplb.seed.io.JsonLimits;
+import io.scrimplb.io.JsonErrorText;
+import io.scrimplb.io.JsonLimits;
 import java.nio.charset.StandardCharsets;
 
 /** Reads and writes the JSON of documents, preserving numbers exactly. Thread-safe. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.config.application.AnnouncementRequest;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import java.nio.file.Files;

@@ -2,6 +2,7 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;

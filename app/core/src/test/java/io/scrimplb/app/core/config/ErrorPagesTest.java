@@ -3,6 +3,12 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.core.config.application.AnnouncementRequest;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
+import io.scrimplb.app.core.config.load.ConfigurationWatch;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SettingsLayer;

@@ -2,7 +2,13 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -50,7 +56,7 @@ public final class Loading {
         this.schema = schema;
     }
 
-    static Loading nothing() {
+    public static Loading nothing() {
         return COMMON.nothing();
     }
 
@@ -58,7 +64,7 @@ public final class Loading {
         return COMMON.of(file);
     }
 
-    static Loading text(Path directory, String name, String text) {
+    public static Loading text(Path directory, String name, String text) {
         return COMMON.text(directory, name, text);
     }
 
@@ -81,7 +87,7 @@ public final class Loading {
         return this;
     }
 
-    Loading flags(Overrides flags) {
+    public Loading flags(Overrides flags) {
         overrides = flags;
         return this;
     }
@@ -104,7 +110,7 @@ public final class Loading {
                 .toList();
     }
 
-    static ApplicationSettings settings(Application application) {
+    public static ApplicationSettings settings(Application application) {
         return ApplicationDefaults.BUILT_IN.of(application).orElseThrow();
     }
 }

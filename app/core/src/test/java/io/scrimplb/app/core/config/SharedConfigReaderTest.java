@@ -2,7 +2,11 @@ package io.scrimplb.app.core.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.SharedConfig.ApplicationOverride;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.core.config.settings.Lineage;
+import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.core.config.settings.SharedConfig.ApplicationOverride;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SettingsLayer;

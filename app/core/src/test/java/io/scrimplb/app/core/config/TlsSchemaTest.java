@@ -3,8 +3,11 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.core.config.load.CertificateFiles;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Claims;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -15,9 +15,9 @@ public final class MainSources {
     /** The files whose names have an ending, sorted by name. */
     public static List<Path> withEnding(String ending) throws IOException {
         List<Path> found = new ArrayList<>();
-        try (var modules =
-                Files.newDirectoryStream(Path.of(""), module -> Files.isDirectory(module.resolve("src/main")))) {
-            for (Path module : modules) {
+        try (Stream<Path> modules = Stream.concat(Files.list(Path.of("")), Files.list(Path.of("features")))) {
+            for (Path module : modules.filter(path -> Files.isDirectory(path.resolve("src/main")))
+                    .toList()) {
                 try (Stream<Path> files = Files.walk(module.resolve("src/main"))) {
                     files.filter(file -> file.toString().endsWith(ending)).forEach(found::add);
                 }

@@ -1,13 +1,13 @@
 package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.lists.ExternalLists;
-import io.scrimplb.app.core.config.AddedDirs;
+import io.scrimplb.app.core.config.application.AddedDirs;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.app.routing.balancer.BalancerCore;
-import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.roles.balancer.BalancerCore;
+import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.routing.balancer.BalancerExtension;
+import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;

@@ -3,7 +3,7 @@ package io.scrimplb.app.files;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.FileServers;
 import io.scrimplb.app.model.problem.ProblemCode;
-import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import java.nio.file.Path;
 import java.util.List;

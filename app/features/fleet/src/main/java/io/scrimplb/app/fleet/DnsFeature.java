@@ -11,7 +11,7 @@ import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.app.fleet.dns.DnsService;
-import io.scrimplb.app.routing.balancer.OwnNameServers;
+import io.scrimplb.app.roles.balancer.OwnNameServers;
 import io.scrimplb.membership.Membership;
 import java.io.IOException;
 import java.net.InetAddress;

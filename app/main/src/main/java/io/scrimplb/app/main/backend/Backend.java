@@ -2,13 +2,13 @@ package io.scrimplb.app.main.backend;
 
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.routing.backend.BackendCore;
-import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.roles.backend.BackendCore;
+import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import java.util.Optional;
 

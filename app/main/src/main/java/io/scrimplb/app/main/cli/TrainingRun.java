@@ -2,9 +2,9 @@ package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.main.warmup.WarmUp;
+import io.scrimplb.app.model.schema.ConfigException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

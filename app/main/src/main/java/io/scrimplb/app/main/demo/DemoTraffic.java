@@ -1,7 +1,7 @@
 package io.scrimplb.app.main.demo;
 
 import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.core.process.Worker;
@@ -17,14 +17,14 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.main.warmup.WarmUp;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.io.Backoff;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.WakeProgress;
-import io.scrimplb.proxy.transport.ListenAddress;
-import io.scrimplb.proxy.transport.SocketApi;
-import io.scrimplb.seed.io.Backoff;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.proxy.transport.port.ListenAddress;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;

@@ -4,7 +4,7 @@ import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.process.jvm.ClassDataArchive;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
-import io.scrimplb.app.routing.balancer.FeatureModule;
+import io.scrimplb.app.roles.balancer.FeatureModule;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;

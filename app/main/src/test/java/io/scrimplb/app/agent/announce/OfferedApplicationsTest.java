@@ -4,14 +4,14 @@ import static io.scrimplb.app.main.BuiltModules.FILES;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,6 +3,7 @@ package io.scrimplb.app.core.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import io.scrimplb.app.core.config.file.SourceFile;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;

@@ -1,5 +1,8 @@
 package io.scrimplb.app.core.config;
 
+import io.scrimplb.app.core.config.application.ApplicationSchema;
+import io.scrimplb.app.core.config.settings.SettingsSchema;
+import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;

@@ -4,6 +4,7 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;

@@ -10,6 +10,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.core.process.MainSources;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.membership.Role;

@@ -5,6 +5,7 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.EffectiveValue;

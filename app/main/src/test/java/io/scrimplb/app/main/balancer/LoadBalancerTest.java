@@ -6,13 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.config.ConfigLoader;
-import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.main.ScrimpModules;
-import io.scrimplb.app.routing.balancer.ListenDefaults;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.DatagramSocket;

@@ -11,7 +11,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.StatusJson;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;

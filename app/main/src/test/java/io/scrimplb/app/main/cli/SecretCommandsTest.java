@@ -3,7 +3,7 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

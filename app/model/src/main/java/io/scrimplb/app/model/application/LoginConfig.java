@@ -1,7 +1,7 @@
 package io.scrimplb.app.model.application;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.URI;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.model.problem;
 
-import io.scrimplb.seed.io.VisibleCharacters;
+import io.scrimplb.io.VisibleCharacters;
 
 /** Quotes user input in messages, so that a message stays one line of reasonable length. */
 public final class QuotedText {

@@ -1,6 +1,6 @@
 package io.scrimplb.app.model.schema;
 
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.lang.reflect.RecordComponent;
 
 /**

@@ -1,6 +1,6 @@
 package io.scrimplb.app.model.schema;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 
 /**
  * A host and a port. Host names are not resolved.

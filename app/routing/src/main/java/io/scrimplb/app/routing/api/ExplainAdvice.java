@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.core.config.TimeLimitedReader;
+import io.scrimplb.app.core.config.file.TimeLimitedReader;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.Suggestion;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;

@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.api;
 
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ListenPort;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;

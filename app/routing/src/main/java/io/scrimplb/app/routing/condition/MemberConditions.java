@@ -5,7 +5,7 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.handover.Successor;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;

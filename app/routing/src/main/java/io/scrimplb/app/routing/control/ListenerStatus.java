@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.AddressText;
 import java.net.InetSocketAddress;
 

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.control;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.model.application.Route;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import java.time.Instant;
 import java.util.HashMap;

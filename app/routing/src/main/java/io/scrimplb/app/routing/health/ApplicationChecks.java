@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.health;
 
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.app.routing.registry.LocalUpstream;
+import io.scrimplb.app.routing.planner.LocalUpstream;
 import io.scrimplb.proxy.LocalHealthChecks;
 import io.scrimplb.proxy.check.CheckResult;
 import io.scrimplb.proxy.spec.FilterSpec;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.routing.lease;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
+import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.JsonBinding;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
-import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.seed.io.JsonBinding;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

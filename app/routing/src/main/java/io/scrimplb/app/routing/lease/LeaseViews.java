@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.control.ControlStatus;
-import io.scrimplb.app.routing.registry.LeaseStatus;
+import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.AddressText;

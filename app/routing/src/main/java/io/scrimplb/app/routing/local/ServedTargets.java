@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.local;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
@@ -8,7 +9,6 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.io.IOException;

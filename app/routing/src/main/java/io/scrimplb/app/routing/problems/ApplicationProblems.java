@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Duration;

@@ -1,17 +1,17 @@
 package io.scrimplb.app.routing.problems;
 
 import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.MemberProblems;

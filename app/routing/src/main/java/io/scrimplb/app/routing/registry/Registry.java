@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.config.AnnouncementCodec;
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;
@@ -9,6 +9,19 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.planner.EndpointAddressRules;
+import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.InquiryAnswer;
+import io.scrimplb.app.routing.planner.LeaseStatus;
+import io.scrimplb.app.routing.planner.ListenPort;
+import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.Plan;
+import io.scrimplb.app.routing.planner.PlanSettings;
+import io.scrimplb.app.routing.planner.Planner;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
+import io.scrimplb.app.routing.planner.RegistryProblem;
+import io.scrimplb.app.routing.planner.Source;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;

@@ -1,6 +1,10 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.Definition;
+import io.scrimplb.app.routing.planner.LeaseStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.routing.planner.EndpointLabels;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;

@@ -1,26 +1,6 @@
 /**
- * Turns the definitions of all sources into the proxy's spec, by the rules in {@code docs/concepts/routing-rules.md}.
- *
- * <p>{@link io.scrimplb.app.routing.registry.Registry} collects the definitions of members, leases and static backends.
- * Once per burst of changes, {@link io.scrimplb.app.routing.registry.Planner} computes a new plan in these steps:
- *
- * <ol>
- * <li>{@code Admission} accepts or refuses each definition as a whole. {@code EndpointAddressRules} checks its address.
- * <li>The accepted definitions are sorted by {@code Candidate.ORDER}.
- * <li>{@code Guards} lifts the protection that was taken out on purpose, and holds back the definitions that would open
- * a protected route.
- * <li>{@code MergedApplication} combines the definitions with one name, and decides which versions serve.
- * <li>{@code RouteAssignment} gives each route to the first application in that order, and sets the guards. It closes
- * the remaining routes that are guarded or belong to a refused definition. If a guard has changed, the steps so far are
- * repeated.
- * <li>{@code Listeners}, {@code Upstreams} and {@code AuthBinding} write the spec of the {@link
- * io.scrimplb.app.routing.registry.Plan}.
- * </ol>
- *
- * <p>The steps report their problems to {@code Findings}.
- *
- * <p>This package has no threads or clock of its own, and its only I/O is reading this host's addresses. The registry
- * belongs to the control thread. The planner is a pure function, which any thread may call.
+ * Remembers the members, leases and static backends, and passes their definitions to the planner. The entry point is
+ * {@link Registry}.
  */
 @NullMarked
 package io.scrimplb.app.routing.registry;

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.status;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
 import java.util.Locale;
 

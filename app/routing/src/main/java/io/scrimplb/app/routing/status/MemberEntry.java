@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.status;
 
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.traffic;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RecentPeriod;
 import io.scrimplb.proxy.telemetry.StatusClass;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.io.Backoff;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,13 +3,13 @@ package io.scrimplb.app.core.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.LoadRequest;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.routing.balancer.SeedPublication;
+import io.scrimplb.app.roles.balancer.SeedPublication;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.seed.Seed;

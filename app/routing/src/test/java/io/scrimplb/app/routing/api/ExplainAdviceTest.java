@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;

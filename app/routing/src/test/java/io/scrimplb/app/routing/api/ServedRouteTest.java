@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.membership.AddressText;
 import java.util.List;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.TestProblems;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import java.time.Duration;
 import java.time.Instant;

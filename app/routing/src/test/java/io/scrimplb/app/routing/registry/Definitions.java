@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Optional;
 
 /** Applications with origins, for the tests of the planner's rules. */
-final class Definitions {
+public final class Definitions {
 
-    static final String OPEN = "{}";
-    static final String ALLOW = "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}";
-    static final String OTHER_ALLOW = ALLOW.replace("192.0.2", "198.51.100");
+    public static final String OPEN = "{}";
+    public static final String ALLOW = "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}";
+    public static final String OTHER_ALLOW = ALLOW.replace("192.0.2", "198.51.100");
 
     private Definitions() {}
 
     /** @param url a host and a path, such as {@code a.test/admin} */
-    static Application file(String name, String url, String settings, long time) {
+    public static Application file(String name, String url, String settings, long time) {
         int slash = url.indexOf('/');
         return Application.named(name)
                 .withDomains(List.of(url.substring(0, slash)))
@@ -34,18 +34,18 @@ final class Definitions {
     }
 
     /** A container of the Compose service {@code name}, which listens on port 3000 plus its time. */
-    static Application container(String name, String url, String settings, int time) {
+    public static Application container(String name, String url, String settings, int time) {
         return file(name, url, settings, time)
                 .at(3000 + time, NamedEndpoint.of(name + time, null))
                 .withOrigin(new Origin(Origin.Kind.CONTAINER, name, time));
     }
 
-    static Application stopped(Application container) {
+    public static Application stopped(Application container) {
         return container.withPort(Application.NO_PORT);
     }
 
     /** Looks up a URL on the default port as the proxy does: by the most specific host, and then by the longest path. */
-    static Optional<UpstreamSpec> lookUp(ProxySpec spec, String url) {
+    public static Optional<UpstreamSpec> lookUp(ProxySpec spec, String url) {
         String host = url.substring(0, url.indexOf('/'));
         for (String pattern : List.of(host, "*" + host.substring(host.indexOf('.')), "*")) {
             for (String path : List.of(url.substring(host.length()), "/")) {
@@ -64,7 +64,7 @@ final class Definitions {
     }
 
     /** Returns what a client gets: "404", "503", or the application's name followed by "open" or "protected". */
-    static String answer(ProxySpec spec, String url) {
+    public static String answer(ProxySpec spec, String url) {
         return lookUp(spec, url)
                 .map(upstream -> upstream.endpoints().isEmpty()
                         ? "503"

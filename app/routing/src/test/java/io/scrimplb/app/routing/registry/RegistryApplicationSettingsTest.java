@@ -5,13 +5,16 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.routing.planner.ClaimPolicy;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.HttpListenerSpec;

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.time.Duration;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.ProxySpec;

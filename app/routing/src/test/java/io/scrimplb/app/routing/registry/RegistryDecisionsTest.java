@@ -4,6 +4,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;

@@ -6,10 +6,14 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.AnnouncementCodec;
-import io.scrimplb.app.core.config.ApplicationDefaults;
+import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ClaimPolicy;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Placement;

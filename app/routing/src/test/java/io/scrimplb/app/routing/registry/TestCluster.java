@@ -4,14 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.Lineage;
-import io.scrimplb.app.core.config.SharedConfig;
 import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.Lineage;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ClaimPolicy;
+import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -47,7 +52,8 @@ public final class TestCluster {
 
     public static final int DEFAULT_PORT = 8080;
     /** The default of allowed-listen-ports. */
-    static final List<PortRange> LISTEN_PORTS = List.of(PortRange.of(80), PortRange.of(443), new PortRange(8000, 8999));
+    public static final List<PortRange> LISTEN_PORTS =
+            List.of(PortRange.of(80), PortRange.of(443), new PortRange(8000, 8999));
     /** Only a self-signed certificate. */
     public static final TlsMaterial NO_CERTIFICATES = new CertificateRegistry(Clock.systemUTC()).material();
     /** Address of the load balancer's host, beside loopback. */
@@ -62,7 +68,7 @@ public final class TestCluster {
     /** Every change to the guards, as it would be saved and replicated. */
     public final List<Guard> guards = new ArrayList<>();
 
-    RegistryPolicy policyInForce;
+    public RegistryPolicy policyInForce;
 
     private int documentChanges;
     private Duration wallClockSteps = Duration.ZERO;
@@ -93,7 +99,7 @@ public final class TestCluster {
     }
 
     /** A policy with defaults for everything else. */
-    static RegistryPolicy policy(ClaimPolicy claims) {
+    public static RegistryPolicy policy(ClaimPolicy claims) {
         return new RegistryPolicy(
                 claims,
                 RegistryPolicy.Retention.defaults(),
@@ -108,7 +114,7 @@ public final class TestCluster {
         return new RegistryPolicy(plain.claims(), plain.retention(), plain.forwarding(), Set.of(endpoint));
     }
 
-    static InetAddress address(String literal) {
+    public static InetAddress address(String literal) {
         try {
             return InetAddress.getByName(literal);
         } catch (UnknownHostException e) {
@@ -204,11 +210,11 @@ public final class TestCluster {
     }
 
     /** The registry of a load balancer that has just started. */
-    Registry restarted() {
+    public Registry restarted() {
         return new Registry("lb", policy(List.of()), clock, this::nanoTime, NO_CERTIFICATES, () -> hostAddresses);
     }
 
-    void announceTo(Registry other, String name, Claims claims, Application... applications) {
+    public void announceTo(Registry other, String name, Claims claims, Application... applications) {
         Member member = everSeen.get(name);
         other.announced(
                 member,
@@ -250,7 +256,7 @@ public final class TestCluster {
     }
 
     /** The endpoint of a backend's applications. */
-    InetSocketAddress endpoint(String name) {
+    public InetSocketAddress endpoint(String name) {
         return new InetSocketAddress(everSeen.get(name).address().getAddress(), 3000);
     }
 
@@ -286,7 +292,7 @@ public final class TestCluster {
     }
 
     /** Receives an override from a load balancer that had missed all earlier revisions. */
-    void overrideUnaware(String name, String text) {
+    public void overrideUnaware(String name, String text) {
         decide("applications", Map.of(name, text), false);
     }
 
@@ -322,7 +328,7 @@ public final class TestCluster {
         registry.mergeGuards(removals);
     }
 
-    static RegistryPolicy policy(SharedConfig config) {
+    public static RegistryPolicy policy(SharedConfig config) {
         RegistryPolicy plain = policy(List.of());
         ClaimPolicy claims = new ClaimPolicy(
                 LISTEN_PORTS,

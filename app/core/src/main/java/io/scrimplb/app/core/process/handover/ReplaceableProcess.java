@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.process.handover;
 
-import io.scrimplb.proxy.transport.ListenAddress;
+import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.util.Optional;
 import java.util.Set;
 

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.process.handover;
 
 import io.netty.channel.unix.Socket;
-import io.scrimplb.proxy.transport.SocketApi;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -2,7 +2,7 @@ package io.scrimplb.app.core.process.jvm;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.membership.Role;
-import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;

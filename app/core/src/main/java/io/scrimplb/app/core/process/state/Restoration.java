@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.process.state;
 
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;

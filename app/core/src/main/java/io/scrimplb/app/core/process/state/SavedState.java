@@ -5,7 +5,7 @@ import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

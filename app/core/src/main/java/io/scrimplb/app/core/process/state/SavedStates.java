@@ -2,7 +2,7 @@ package io.scrimplb.app.core.process.state;
 
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

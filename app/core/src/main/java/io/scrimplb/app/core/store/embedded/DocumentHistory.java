@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.store.embedded;
 
-import io.scrimplb.app.core.config.Lineage;
+import io.scrimplb.app.core.config.settings.Lineage;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.Revision;

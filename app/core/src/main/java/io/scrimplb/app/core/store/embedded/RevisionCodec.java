@@ -4,7 +4,7 @@ import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.unix.FileDescriptor;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.proxy.transport.ListenAddress;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.port.ListenAddress;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.abuse;
 
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;

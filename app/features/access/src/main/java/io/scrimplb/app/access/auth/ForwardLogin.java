@@ -12,7 +12,7 @@ import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.ByteBuffer;

@@ -2,11 +2,11 @@ package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.config.PasswordHashes;
+import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.ConfigNames;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;

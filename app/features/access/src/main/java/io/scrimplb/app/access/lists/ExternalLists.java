@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.lists;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.core.config.FileStamp;
-import io.scrimplb.app.core.config.TimeLimitedReader;
+import io.scrimplb.app.core.config.file.FileStamp;
+import io.scrimplb.app.core.config.file.TimeLimitedReader;
 import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -10,14 +10,14 @@ import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.filter.AllowFilter;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.seed.address.HostLookup;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

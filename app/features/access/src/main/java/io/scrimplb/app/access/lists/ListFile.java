@@ -1,10 +1,10 @@
 package io.scrimplb.app.access.lists;
 
-import io.scrimplb.app.core.config.ContainedFile;
-import io.scrimplb.app.core.config.FileStamp;
+import io.scrimplb.app.core.config.file.ContainedFile;
+import io.scrimplb.app.core.config.file.FileStamp;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

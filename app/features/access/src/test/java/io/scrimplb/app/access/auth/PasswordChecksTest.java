@@ -3,10 +3,10 @@ package io.scrimplb.app.access.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.config.PasswordHashes;
+import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.Authenticator;

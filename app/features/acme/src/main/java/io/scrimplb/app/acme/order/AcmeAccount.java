@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PrivateKeys;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URL;

@@ -2,9 +2,9 @@ package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.JsonBindingException;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.JsonTrees;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Clock;

@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.P256;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.VisibleCharacters;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.VisibleCharacters;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

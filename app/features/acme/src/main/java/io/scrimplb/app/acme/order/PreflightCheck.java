@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.order;
 
+import io.scrimplb.io.BoundedHttpClient;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.address.PrivateAddresses;
-import io.scrimplb.seed.io.BoundedHttpClient;
-import io.scrimplb.seed.io.IoErrorText;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

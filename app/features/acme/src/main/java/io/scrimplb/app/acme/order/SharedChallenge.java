@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.proxy.spec.ChallengeSpec;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.seed.address.PrivateAddresses;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -3,14 +3,14 @@ package io.scrimplb.app.acme.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
-import io.scrimplb.app.core.config.Reload;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.core.dnsprovider.DnsProvider;
+import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.net.URI;
 import java.nio.file.Files;

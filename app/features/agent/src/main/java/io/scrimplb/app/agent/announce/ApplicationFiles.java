@@ -1,11 +1,11 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.AddedDirs;
-import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.ApplicationFile;
 import io.scrimplb.app.core.config.BackendConfig;
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.application.AddedDirs;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
+import io.scrimplb.app.core.config.application.ApplicationFile;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.Application;
@@ -13,7 +13,7 @@ import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.announce;
 
-import io.scrimplb.app.core.config.LoadedConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import java.util.List;
 import java.util.Optional;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.deploy.Service;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
-import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.ApplicationDirectoryWatcher;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
+import io.scrimplb.app.core.config.application.ApplicationDirectoryWatcher;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.Application;

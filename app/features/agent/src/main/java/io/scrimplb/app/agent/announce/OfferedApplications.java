@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.deploy.Overlay;
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -11,7 +11,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.local.LocalApplications;
-import io.scrimplb.app.routing.registry.LocalUpstream;
+import io.scrimplb.app.routing.planner.LocalUpstream;
 import io.scrimplb.membership.TunnelMode;
 import java.net.InetAddress;
 import java.util.ArrayList;

@@ -2,9 +2,9 @@ package io.scrimplb.app.agent.announce;
 
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.seed.address.HostLookup;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -9,7 +9,7 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.PasswordPrompt;
-import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.io.IOException;

@@ -20,7 +20,7 @@ import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definition;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definitions;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Place;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.api.ConfigResources;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;

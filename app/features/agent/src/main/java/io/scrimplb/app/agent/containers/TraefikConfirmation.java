@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

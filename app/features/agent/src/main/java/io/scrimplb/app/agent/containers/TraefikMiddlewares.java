@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.routing.condition.FleetUsage;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.config.ApplicationSettings;
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.agent.deploy;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.seed.io.JsonBinding;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.JsonTrees;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

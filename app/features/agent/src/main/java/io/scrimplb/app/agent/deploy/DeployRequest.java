@@ -9,7 +9,7 @@ import java.util.OptionalInt;
  * The parameters of a deploy. A deploy either switches an application to a new target, such as another port, or
  * restarts it in place by running a command.
  *
- * @param target the new target, as returned by {@link io.scrimplb.app.core.config.ApplicationTarget#parse}; empty for a
+ * @param target the new target, as returned by {@link io.scrimplb.app.core.config.application.ApplicationTarget#parse}; empty for a
  *     restart
  * @param version the new version; empty to keep the current version
  * @param canary the percentage of clients to send to the new target; empty for all clients

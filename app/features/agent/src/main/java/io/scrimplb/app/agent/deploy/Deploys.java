@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.SwitchDeploy.Kind;
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.agent.deploy;
 
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.model.application.Application;
 import java.util.List;
 import java.util.Objects;

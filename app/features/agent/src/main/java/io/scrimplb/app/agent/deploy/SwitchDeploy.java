@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
 import io.scrimplb.membership.ApplicationUsage.EndpointRole;

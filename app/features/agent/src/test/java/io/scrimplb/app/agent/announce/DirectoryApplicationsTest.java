@@ -2,8 +2,8 @@ package io.scrimplb.app.agent.announce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ApplicationDirectory;
-import io.scrimplb.app.core.config.ApplicationFlag;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
+import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;

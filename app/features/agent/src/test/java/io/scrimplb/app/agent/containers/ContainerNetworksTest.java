@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.agent.deploy.Deploys.Signal;
-import io.scrimplb.app.core.config.ApplicationDefaults;
-import io.scrimplb.app.core.config.ApplicationTarget;
+import io.scrimplb.app.core.config.application.ApplicationTarget;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;

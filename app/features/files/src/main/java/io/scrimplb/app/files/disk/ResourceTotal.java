@@ -3,7 +3,7 @@ package io.scrimplb.app.files.disk;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;

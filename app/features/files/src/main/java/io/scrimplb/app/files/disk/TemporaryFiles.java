@@ -1,10 +1,10 @@
 package io.scrimplb.app.files.disk;
 
 import io.netty.buffer.ByteBuf;
-import io.scrimplb.app.routing.local.server.DiskQueue;
+import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.exchange.LoopCall;
-import io.scrimplb.proxy.transport.FileLimit;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.proxy.transport.socket.FileLimit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

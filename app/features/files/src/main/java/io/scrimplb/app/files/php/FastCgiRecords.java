@@ -2,7 +2,7 @@ package io.scrimplb.app.files.php;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;

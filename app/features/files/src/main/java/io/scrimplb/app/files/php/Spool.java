@@ -4,7 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.proxy.exchange.LoopCall;
-import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

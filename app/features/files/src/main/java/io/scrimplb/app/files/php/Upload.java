@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.php;
 
+import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.StatusPage;
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import io.scrimplb.proxy.exchange.LoopCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.config.ContainedFile;
+import io.scrimplb.app.core.config.file.ContainedFile;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
-import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.proxy.transport.loop.TightAllocator;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

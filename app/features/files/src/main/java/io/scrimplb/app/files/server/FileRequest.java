@@ -1,9 +1,10 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.routing.local.server.DiskQueue;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.HttpHeader;
@@ -11,7 +12,6 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.telemetry.ErrorCause;
-import io.scrimplb.seed.io.IoErrorText;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;

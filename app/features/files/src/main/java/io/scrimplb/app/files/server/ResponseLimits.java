@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import io.scrimplb.app.files.disk.ResourceTotal;
 import io.scrimplb.proxy.exchange.LoopCall;
-import io.scrimplb.proxy.transport.FileLimit;
+import io.scrimplb.proxy.transport.socket.FileLimit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

@@ -1,10 +1,10 @@
 package io.scrimplb.app.files.server;
 
+import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
-import io.scrimplb.app.routing.local.server.DiskQueue;
 import java.util.Optional;
 
 /** The settings and resources that the requests of one application share. */

@@ -3,7 +3,7 @@ package io.scrimplb.app.files.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.ApplicationDirectory;
+import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.dns;
 
 import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.seed.io.JsonBinding;
-import io.scrimplb.seed.io.JsonBinding.SkipInvalid;
+import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.JsonBinding.SkipInvalid;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
-import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.CommandStore;
+import io.scrimplb.app.core.dnsprovider.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.ProviderStore;
 import io.scrimplb.app.core.dnsprovider.RecordStore;
 import io.scrimplb.app.core.dnsprovider.RecordStore.RecordSet;
@@ -9,8 +9,8 @@ import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.Backoff;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.Backoff;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;

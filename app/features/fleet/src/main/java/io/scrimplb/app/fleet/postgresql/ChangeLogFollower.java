@@ -4,7 +4,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
-import io.scrimplb.seed.io.Backoff;
+import io.scrimplb.io.Backoff;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

@@ -5,7 +5,7 @@ import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;

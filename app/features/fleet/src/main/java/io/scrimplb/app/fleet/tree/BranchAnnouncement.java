@@ -9,7 +9,7 @@ import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.routing.registry.ExportedUpstream;
+import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.proxy.endpoint.Endpoint;

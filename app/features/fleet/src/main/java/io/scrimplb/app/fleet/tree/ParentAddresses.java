@@ -5,7 +5,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.proxy.transport.NetworkSet;
+import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;

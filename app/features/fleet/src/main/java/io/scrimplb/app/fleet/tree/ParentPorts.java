@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.tree;
 
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Branch;
-import io.scrimplb.app.routing.registry.ExportedUpstream;
+import io.scrimplb.app.routing.planner.ExportedUpstream;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.CertificateSpec;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.tree;
 
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.vip;
 
 import io.scrimplb.app.core.process.program.Program;
 import io.scrimplb.app.fleet.config.VirtualIpConfig.Address;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.address.HostAddresses;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Inet6Address;

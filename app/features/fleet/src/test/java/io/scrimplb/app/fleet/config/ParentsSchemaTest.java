@@ -3,8 +3,8 @@ package io.scrimplb.app.fleet.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

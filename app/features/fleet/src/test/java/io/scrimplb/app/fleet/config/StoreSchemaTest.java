@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigException;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.fleet.FleetModule;
+import io.scrimplb.app.model.schema.ConfigException;
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;

@@ -7,7 +7,7 @@ import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.fleet.config.DnsConfig.FixedRecord;
 import io.scrimplb.app.fleet.config.DnsConfig.Policy;
 import io.scrimplb.app.fleet.config.DnsConfig.RecordType;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
-import io.scrimplb.app.core.config.DnsProvider;
+import io.scrimplb.app.core.dnsprovider.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.ProviderStore;
 import io.scrimplb.app.core.dnsprovider.TxtRecord;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.model.schema.HostPort;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.InetAddress;

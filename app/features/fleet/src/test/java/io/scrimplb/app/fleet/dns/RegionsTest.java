@@ -3,8 +3,8 @@ package io.scrimplb.app.fleet.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.fleet.config.DnsConfig;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
-import io.scrimplb.seed.io.IpLiteral;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

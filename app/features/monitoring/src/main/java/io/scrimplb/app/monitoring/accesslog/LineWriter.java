@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;

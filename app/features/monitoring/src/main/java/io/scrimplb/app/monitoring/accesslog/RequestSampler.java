@@ -4,7 +4,7 @@ import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
-import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.util.Comparator;
 import java.util.List;

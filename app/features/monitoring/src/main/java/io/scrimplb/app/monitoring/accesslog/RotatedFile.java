@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;

@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.alert;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;

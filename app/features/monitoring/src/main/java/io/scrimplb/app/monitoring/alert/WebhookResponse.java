@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
-import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.io.BoundedHttpClient;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.monitoring.report.HistorySpan;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.regex.Pattern;

@@ -9,6 +9,7 @@ import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.io.JsonBinding;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

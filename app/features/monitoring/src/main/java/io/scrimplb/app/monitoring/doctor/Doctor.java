@@ -4,7 +4,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
-import io.scrimplb.seed.io.IoErrorText;
+import io.scrimplb.io.IoErrorText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

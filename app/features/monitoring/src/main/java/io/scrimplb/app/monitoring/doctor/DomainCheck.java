@@ -5,7 +5,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.seed.address.HostLookup;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;

@@ -1,18 +1,18 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.core.cli.ProcessSearch;
-import io.scrimplb.app.core.config.CertificateFiles;
-import io.scrimplb.app.core.config.LoadedConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.config.load.CertificateFiles;
+import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.Role;
-import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;

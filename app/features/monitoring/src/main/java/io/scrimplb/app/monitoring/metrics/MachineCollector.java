@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.metrics;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.HostLoad;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.SharedConfig;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;

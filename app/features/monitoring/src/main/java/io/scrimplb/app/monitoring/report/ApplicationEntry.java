@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.traffic.TrafficFigures;

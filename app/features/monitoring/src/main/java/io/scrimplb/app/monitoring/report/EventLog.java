@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;

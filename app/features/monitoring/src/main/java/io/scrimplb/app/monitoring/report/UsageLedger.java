@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;

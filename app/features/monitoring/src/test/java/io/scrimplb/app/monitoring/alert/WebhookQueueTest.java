@@ -12,7 +12,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.config.AlertConfig.Format;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
-import io.scrimplb.seed.io.BoundedHttpClient;
+import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
-import io.scrimplb.app.routing.registry.ListenPort;
+import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.membership.AddressText;
 import java.util.List;
 import org.junit.jupiter.api.Test;

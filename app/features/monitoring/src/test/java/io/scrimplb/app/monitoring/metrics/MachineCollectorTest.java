@@ -3,8 +3,8 @@ package io.scrimplb.app.monitoring.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.routing.registry.MemberStatus;
-import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.app.routing.planner.MemberStatus;
+import io.scrimplb.app.routing.planner.MemberStatus.Condition;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Role;

@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.config.Lineage;
+import io.scrimplb.app.core.config.settings.Lineage;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.store.Configuration;
 import io.scrimplb.app.core.store.Document;

@@ -6,7 +6,7 @@ import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.routing.balancer.LoadBalancerStatus.Activity;
+import io.scrimplb.app.roles.balancer.LoadBalancerStatus.Activity;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;

@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
 import io.scrimplb.app.routing.status.Status;

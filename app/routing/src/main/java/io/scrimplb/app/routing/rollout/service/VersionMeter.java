@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.rollout.service;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
-import io.scrimplb.app.routing.registry.ApplicationStatus;
-import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.proxy.ProxyEngine;

@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AllowedDirs;
-import io.scrimplb.proxy.transport.ConnectFailures;
-import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;

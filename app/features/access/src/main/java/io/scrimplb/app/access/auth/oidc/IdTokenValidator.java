@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;

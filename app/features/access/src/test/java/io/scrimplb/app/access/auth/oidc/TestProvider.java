@@ -3,7 +3,7 @@ package io.scrimplb.app.access.auth.oidc;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.seed.io.JsonTrees;
+import io.scrimplb.io.JsonTrees;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.URLDecoder;

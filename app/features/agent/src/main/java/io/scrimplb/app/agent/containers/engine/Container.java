@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.containers.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;

@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
-import io.scrimplb.seed.io.JsonBinding;
+import io.scrimplb.io.JsonBinding;
 import java.io.IOException;
 
 /** Saves the list of machines that the orchestrator has requested, so that it survives restarts. Not thread-safe. */

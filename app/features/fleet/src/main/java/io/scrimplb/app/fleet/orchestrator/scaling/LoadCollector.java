@@ -3,7 +3,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
-import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;

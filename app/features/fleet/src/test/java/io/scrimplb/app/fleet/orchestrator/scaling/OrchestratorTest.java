@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigLoader;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.LoadRequest;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.fleet.FleetModule;

@@ -1,0 +1,56 @@
+package io.scrimplb.app.core.config.application;
+
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.io.JsonBinding;
+import java.io.IOException;
+import java.util.Map;
+
+/**
+ * Keeps a backup of each application file's last valid text in the state directory. If a file is invalid at startup,
+ * its backup is loaded instead, so that the application is still served and its access restrictions stay in force. Not
+ * thread-safe.
+ */
+final class LastValidFiles {
+    /** A valid text, and the modification time that its file had. */
+    record Content(String text, long modifiedMillis) {}
+
+    private record Document(Map<String, Content> contents) {}
+
+    private final SavedStates files;
+    private final SavedState file;
+    private Map<String, Content> saved = Map.of();
+
+    LastValidFiles(SavedStates files) {
+        this.files = files;
+        this.file = files.file(
+                "application-files.json", "an application whose file is invalid will not be served after a restart");
+    }
+
+    /** Reads the saved texts, keyed by file path. This method blocks. */
+    Map<String, Content> read() {
+        saved = file.read(text ->
+                        JsonBinding.STANDARD.fromText(text, Document.class).contents())
+                .orElse(Map.of());
+        return saved;
+    }
+
+    /**
+     * Saves the given file contents in the state directory. Does nothing if they are unchanged since the last save, or
+     * if the directory cannot be locked, for example because another process is using it.
+     */
+    void save(Map<String, Content> texts) {
+        if (texts.equals(saved)) {
+            return;
+        }
+        try {
+            files.hold();
+        } catch (IOException notOurs) {
+            // The state directory cannot be locked, perhaps because the previous process is still shutting down. Try
+            // saving again at the next scan.
+            return;
+        }
+        saved = texts;
+        var unused = file.save(() -> JsonBinding.STANDARD.toText(new Document(texts)));
+    }
+}

@@ -1,0 +1,65 @@
+package io.scrimplb.app.core.config.settings;
+
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.schema.ProblemList;
+import java.util.List;
+
+/**
+ * An operator's settings for one application or for all applications.
+ *
+ * @param layer the settings, which conform to {@link SettingsSchema#DEFAULTS}
+ * @param removedFilters the names of the inherited filters to remove
+ * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
+ *     so the affected applications must not be served
+ */
+public record SettingsDocument(SettingsLayer layer, List<String> removedFilters, boolean complete) {
+    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), true);
+
+    /**
+     * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code
+     * respond} and {@code rewrite} filters go in front instead, because the first match wins.
+     */
+    SettingsLayer over(SettingsLayer lower) {
+        SettingsLayer first = layer.withFilters(
+                filter -> RespondSchema.RESPOND.matches(filter.kind()) || RespondSchema.REWRITE.matches(filter.kind()));
+        return layer.over(withoutRemoved(lower).over(first));
+    }
+
+    /** Returns {@code lower} without the filters that this document removes. */
+    SettingsLayer withoutRemoved(SettingsLayer lower) {
+        return removedFilters.isEmpty() ? lower : lower.withFilters(filter -> !removedFilters.contains(filter.kind()));
+    }
+
+    /** Returns whether this document has any filters, including filters that cannot be parsed. */
+    public boolean hasFilters() {
+        return !complete || !layer.entries().isEmpty();
+    }
+
+    public boolean isEmpty() {
+        return complete && layer.isEmpty() && removedFilters.isEmpty();
+    }
+
+    /**
+     * Returns whether any of these settings works only for an HTTP application.
+     *
+     * @param named whether the proxy knows the host name even without HTTP, as it does with TLS passthrough. If so, a
+     *     filter that tests the host name does not need HTTP
+     */
+    public boolean needsHttp(boolean named) {
+        boolean forHttp = SettingsSchema.read(layer.written(), new ProblemList()).need(SettingsSchema.FILTERS).stream()
+                .anyMatch(entry -> FilterSchema.HTTP_KINDS.stream().anyMatch(entry::has)
+                        || !ConditionSchema.beyondConnections(entry, named).isEmpty());
+        return forHttp
+                || SettingsSchema.names(Setting.Trait.NEEDS_HTTP).stream().anyMatch(layer.values()::containsKey);
+    }
+
+    /**
+     * Returns the names of the settings that need connections and so cannot work with UDP. Check for HTTP-only settings
+     * separately, with {@code needsHttp}.
+     */
+    public List<String> notForUdp() {
+        return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()
+                .filter(layer.values()::containsKey)
+                .toList();
+    }
+}

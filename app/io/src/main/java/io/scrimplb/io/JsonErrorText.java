@@ -1,0 +1,79 @@
+package io.scrimplb.io;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Translates a JSON syntax error into a one-line message for end users. */
+public final class JsonErrorText {
+    /** Matches Jackson's complaint about an unexpected character, and captures that character. */
+    private static final String CHARACTER = "Unexpected character \\('(.)' \\(.*?\\)\\)";
+
+    private static final String BRACKET = ".*line: (\\d+), column: (\\d+)]\\).*";
+
+    private static final List<Translation> TRANSLATIONS = List.of(
+            new Translation("Unexpected character \\('}'.*start field name", "remove the comma before '}'"),
+            new Translation(CHARACTER + ".*start field name", "expected a key in double quotes, but found '$1'"),
+            new Translation(CHARACTER + ".*expecting comma.*", "expected a comma before '$1'"),
+            new Translation(CHARACTER + ".*expecting a colon.*", "expected a colon before '$1'"),
+            new Translation(CHARACTER + ": expected a valid value.*", "expected a value, but found '$1'"),
+            new Translation(CHARACTER + ": maybe a .*comment.*", "comments are not allowed here"),
+            new Translation(CHARACTER + " in numeric value.*", "unexpected '$1' in a number"),
+            new Translation("Unexpected end-of-input.*start marker" + BRACKET, "nothing closes the bracket at $1:$2"),
+            new Translation("Unexpected end-of-input.*(quote|field name).*", "a string has no closing quote"),
+            new Translation("Unexpected end-of-input.*", "the text ends too early"),
+            new Translation(
+                    "Unexpected close marker '(.)': expected '(.)'" + BRACKET,
+                    "expected '$2' to close the bracket at $3:$4, but found '$1'"),
+            new Translation("Unexpected close marker '(.)'.*", "there is no opening bracket for '$1'"),
+            // Do not quote the offending word, because it may be a secret.
+            new Translation("Unrecognized token.*", "found an unquoted word; put strings in double quotes"),
+            new Translation("Non-standard token '(.*?)'.*", "'$1' is not a valid number"),
+            new Translation(
+                    "Illegal unquoted character.*", "a string contains a line break or another control character"),
+            new Translation(
+                    "Unrecognized character escape.*",
+                    "a string has an invalid escape; write \\\\\\\\ for a backslash"),
+            new Translation("Invalid numeric value: Leading zeroes.*", "a number must not start with 0"),
+            new Translation(
+                    "Token count.*allowed \\((\\d+).*",
+                    "too many keys, values and brackets; shorten the lists to stay within $1"),
+            new Translation("Number value length.*", "a number is too long"));
+
+    /**
+     * Matches references to Jackson's options in an error message, such as {@code , from
+     * `StreamReadConstraints.getMaxNumberLength()`}. They are removed before the message is shown to users.
+     */
+    private static final Pattern OPTION = Pattern.compile("(,? from|:? enable) `[^`]*`( to allow)?");
+
+    private JsonErrorText() {}
+
+    /**
+     * A search-and-replace rule for the parser's error messages. The replacement may refer to capture groups. Positions
+     * in messages have the form {@code line:column}.
+     */
+    private record Translation(Pattern pattern, String replacement) {
+        Translation(String regex, String replacement) {
+            this(Pattern.compile(regex), replacement);
+        }
+    }
+
+    /**
+     * Returns the message without the line and column, which are available from {@link
+     * JsonProcessingException#getLocation()}.
+     */
+    public static String text(JsonProcessingException fault) {
+        @Nullable String message = fault.getOriginalMessage();
+        String line = message == null ? "" : message.lines().findFirst().orElse("");
+        for (Translation translation : TRANSLATIONS) {
+            Matcher matcher = translation.pattern().matcher(line);
+            if (matcher.matches()) {
+                return matcher.replaceFirst(translation.replacement());
+            }
+        }
+        String plain = OPTION.matcher(line).replaceAll("").strip();
+        return plain.isEmpty() ? "unreadable" : plain;
+    }
+}

@@ -1,0 +1,5 @@
+/** I/O support shared by all modules: JSON, HTTP requests, IP addresses and error messages. */
+@NullMarked
+package io.scrimplb.io;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,36 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.scrimplb</groupId>
+    <artifactId>scrimp-app</artifactId>
+    <version>1.0.0</version>
+  </parent>
+
+  <artifactId>scrimp-roles</artifactId>
+  <name>Scrimp LB: roles</name>
+  <description>Assembles a load balancer or a backend, and lets the feature modules extend them</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-routing</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-routing</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+</project>

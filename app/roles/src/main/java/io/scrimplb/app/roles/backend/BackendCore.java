@@ -1,0 +1,223 @@
+package io.scrimplb.app.roles.backend;
+
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.admin.ApiTokens;
+import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.config.ClusterConfig;
+import io.scrimplb.app.core.config.load.ConfigurationWatch;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.local.DirectoryServers;
+import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the components common to all backends: cluster membership, the configuration and the admin server. Each feature
+ * module gets its dependencies from here and adds its own features, after which {@link #assemble} is called.
+ *
+ * <p>Methods that add or set a component must be called on the thread that creates the backend. All other methods are
+ * thread-safe.
+ */
+public final class BackendCore {
+    /** The applications that the backend offers. Exactly one module provides them. Thread-safe. */
+    public interface Applications {
+        /** Returns the backend's current announcement. */
+        Announcement announcement();
+
+        /** Returns the addresses at which an application may be listening. */
+        List<InetSocketAddress> addressesOf(Application application);
+
+        /** Applies the application definitions from a reloaded configuration. */
+        void reload(LoadedConfig fresh);
+
+        /** Returns whether all requests finished in time when the backend left the cluster. */
+        boolean isDrained();
+
+        /** Adds the threads that the watchdog should observe, by name. */
+        void addThreads(Map<String, Executor> threads);
+    }
+
+    private final FeatureContext context = new FeatureContext();
+    private final LoadedConfig loaded;
+    private final Optional<Path> state;
+    private final Optional<SavedStates> files;
+    private final DirectoryServers.Provider directories;
+    private final ConfigurationWatch watch;
+    private final BackendMembership cluster;
+    private final BackendStatus status;
+    private final AdminAddress admin;
+
+    private final FeatureOrder opening = new FeatureOrder();
+    private final FeatureOrder starting = new FeatureOrder();
+    private final FeatureOrder leaving = new FeatureOrder();
+
+    private @Nullable Applications applications;
+
+    /**
+     * Creates the components without starting them.
+     *
+     * @param state the state directory, or empty if the backend has none
+     */
+    public BackendCore(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            Optional<Path> state,
+            DirectoryServers.Provider directories) {
+        ClusterConfig settings = loaded.config().cluster();
+        this.loaded = loaded;
+        this.state = state;
+        this.directories = directories;
+        this.files = state.map(
+                path -> new SavedStates(new StateDirectory(path), SavedStates.BACKEND_DIRECTORY, Worker::named));
+        this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
+        this.cluster = new BackendMembership(loaded, identity, context.metrics());
+        this.status = new BackendStatus(
+                () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
+        // Grant API tokens only read access. Backends are not told about revocations, so a revoked token may still be
+        // accepted here.
+        this.admin = new AdminAddress(
+                loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);
+
+        opening.last(cluster);
+        // The backend joins the cluster in the background while startup continues.
+        starting.last(cluster, Features.OTHERS);
+        leaving.last(Features.OTHERS, cluster);
+    }
+
+    /**
+     * Adds features. At startup, the cluster membership is opened first, then the added features in order, and finally
+     * the admin server.
+     */
+    public void add(Feature... features) {
+        opening.last(features);
+    }
+
+    /** Sets the component that supplies this backend's applications. Only one module may call this. */
+    public void setApplications(Applications provided) {
+        if (applications != null) {
+            throw new IllegalStateException("another module already provides the applications");
+        }
+        applications = provided;
+    }
+
+    /** Completes the backend after all modules have added their features. Call it once. */
+    public Features assemble() {
+        opening.last(
+                Feature.onOpen(to -> {
+                    to.addListener(status);
+                    to.addProblems(watch::problems);
+                    if (files.isPresent()) {
+                        to.addProblems(files.get()::problems);
+                    }
+                    to.addCheck(watch::check);
+                    to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
+                }),
+                admin);
+        List<Feature> stopping = List.of(
+                Features.OTHERS,
+                cluster,
+                admin,
+                Feature.onClose(() -> files.ifPresent(SavedStates::close)),
+                Feature.onClose(context.metrics()::close));
+        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping);
+    }
+
+    /** Reads the configuration file again, and applies only its applications. */
+    public synchronized Reload reload() {
+        Reload result = watch.reload(applications()::reload);
+        return result.withApplicationFiles(files, loaded);
+    }
+
+    /** Returns the backend's applications. Available after all modules have added their features. */
+    public Applications applications() {
+        return Objects.requireNonNull(applications, "this build has no module that announces applications");
+    }
+
+    /** Returns the backend's status. Available after the features have started. */
+    public Status status() {
+        return status.adminStatus(cluster.joined().view(), context.problems());
+    }
+
+    /** Returns the configuration that was loaded at startup. */
+    public LoadedConfig loaded() {
+        return loaded;
+    }
+
+    /** Returns the state directory, or empty if the backend has none. */
+    public Optional<Path> state() {
+        return state;
+    }
+
+    /** Returns the backend's files in the state directory. */
+    public Optional<SavedStates> files() {
+        return files;
+    }
+
+    /** Returns the provider of file servers for applications that serve a directory. */
+    public DirectoryServers.Provider directories() {
+        return directories;
+    }
+
+    /**
+     * Returns the feature that joins and leaves the cluster. Modules can place their own features before or after it in
+     * {@link #starting} and {@link #leaving}.
+     */
+    public BackendMembership cluster() {
+        return cluster;
+    }
+
+    public AdminAddress admin() {
+        return admin;
+    }
+
+    /** Returns the context with which features register when they open. */
+    public FeatureContext context() {
+        return context;
+    }
+
+    /** Returns the order in which features are started. Features that are not listed start at the position of {@link Features#OTHERS}. */
+    public FeatureOrder starting() {
+        return starting;
+    }
+
+    /**
+     * Returns the order in which {@link Feature#leave} is called. Features that are not listed take the position of
+     * {@code Features.OTHERS}.
+     */
+    public FeatureOrder leaving() {
+        return leaving;
+    }
+
+    /**
+     * Returns the data sources for the admin server. If the backend is not ready for several reasons, only the first is
+     * reported, because the others follow from it.
+     */
+    private AdminSources adminSources() {
+        return new AdminSources(
+                () -> context.notReady().stream().limit(1).toList(),
+                context.metrics()::scrape,
+                StatusJson.of(this::status),
+                context.resources());
+    }
+}

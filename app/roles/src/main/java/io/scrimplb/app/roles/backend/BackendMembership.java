@@ -1,0 +1,125 @@
+package io.scrimplb.app.roles.backend;
+
+import io.scrimplb.app.core.cluster.AddressWatcher;
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.routing.registry.MemberEvent;
+import io.scrimplb.app.routing.status.ClusterMetrics;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Manages a backend's cluster membership. The backend joins in the background, with no timeout. Thread-safe. */
+public final class BackendMembership implements Feature, MembershipEvents {
+    private final LoadedConfig loaded;
+    private final ClusterIdentity identity;
+    private final CredentialRenewal renewal;
+    private final Metrics metrics;
+    private MembershipEvents events = this;
+    private volatile Optional<KnownSeeds> seeds = Optional.empty();
+    private volatile Optional<Membership> membership = Optional.empty();
+    private volatile Optional<AddressWatcher> addressWatcher = Optional.empty();
+
+    /** The members of the latest cluster view. Accessed only on the cluster thread. */
+    private List<Member> members = List.of();
+
+    BackendMembership(LoadedConfig loaded, ClusterIdentity identity, Metrics metrics) {
+        this.identity = identity;
+        this.renewal = CredentialRenewal.ofBackend(identity);
+        this.loaded = loaded;
+        this.metrics = metrics;
+    }
+
+    @Override
+    public void open(FeatureContext context) throws StartException {
+        seeds = Optional.of(
+                new KnownSeeds(ClusterSetup.seedProvider(loaded.config().seedSource()), identity::addresses));
+        context.addProblems(identity::problems);
+        context.addProblems(
+                () -> addressWatcher.flatMap(AddressWatcher::problem).stream().toList());
+        context.addListener(this);
+        context.addReadinessCheck(() -> count(Role.LOAD_BALANCER) == 0 ? List.of("no load balancer found") : List.of());
+        events = context.listeners();
+        ClusterMetrics.members(metrics, this::count);
+    }
+
+    @Override
+    public void start() throws StartException {
+        Membership joined =
+                ClusterSetup.join(identity, Role.BACKEND, ClusterAddress.of(loaded, Role.BACKEND), seeds(), events);
+        membership = Optional.of(joined);
+        renewal.start(joined);
+        ClusterMetrics.messages(metrics, joined::stats);
+    }
+
+    /** Returns the known seeds. Must not be called before {@link #open}. */
+    public KnownSeeds seeds() {
+        return seeds.orElseThrow();
+    }
+
+    /** Returns the membership, or empty before {@link #start}. */
+    public Optional<Membership> membership() {
+        return membership;
+    }
+
+    /** Returns the membership. Must not be called before {@link #start}. */
+    public Membership joined() {
+        return membership.orElseThrow();
+    }
+
+    /** Registers a callback for changes of this host's address. Must not be called before {@link #start}. */
+    public void watchAddress(Consumer<InetAddress> moved) {
+        // Skip the watcher if this backend always uses a tunnel. Load balancers then never connect to its address, so a
+        // change does not matter.
+        addressWatcher = ClusterAddress.search(loaded.config())
+                .filter(search -> loaded.config().tunnel() != TunnelMode.ON)
+                .map(search -> AddressWatcher.start(joined(), seeds(), search, moved));
+    }
+
+    private int count(Role role) {
+        return membership.map(joined -> joined.view().count(role)).orElse(0);
+    }
+
+    @Override
+    public void viewChanged(ClusterView view) {
+        Set<String> known = members.stream().map(Member::id).collect(Collectors.toSet());
+        view.members().stream()
+                .filter(member -> !known.contains(member.id()))
+                .forEach(member -> ClusterMetrics.memberChanged(metrics, member.role(), MemberEvent.JOIN));
+        members.stream()
+                .filter(member -> view.member(member.id()).isEmpty())
+                .forEach(member -> ClusterMetrics.memberChanged(metrics, member.role(), MemberEvent.LEAVE));
+        members = view.members();
+        renewal.viewChanged();
+        addressWatcher.ifPresent(AddressWatcher::checkSoon);
+    }
+
+    @Override
+    public void leave() {
+        addressWatcher.ifPresent(AddressWatcher::close);
+        renewal.close();
+        membership.ifPresent(Membership::close);
+    }
+
+    @Override
+    public void close() {
+        leave();
+    }
+}

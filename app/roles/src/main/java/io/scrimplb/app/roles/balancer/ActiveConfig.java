@@ -1,0 +1,410 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.certificates.CertificateFileWatcher;
+import io.scrimplb.app.core.config.SharedConfigReader;
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.config.load.ConfigurationWatch;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.core.store.ConfigurationRules;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.StaticBackends;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.RegistryPolicy;
+import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.routing.registry.StaticBackend;
+import io.scrimplb.membership.Role;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The current configuration of a load balancer. It combines the local file with the shared documents that operators
+ * edit for all load balancers. When either changes, the combined result is passed to the control loop. Thread-safe.
+ */
+public final class ActiveConfig implements ConfigurationRules, Feature {
+    /** Timeout for the proxy to apply a reloaded configuration. */
+    private static final long RELOAD_SECONDS = 10;
+
+    /** Protocols of applications whose requests the load balancer does not see. */
+    private static final List<String> NOT_HTTP =
+            List.of(ApplicationProtocol.TCP.label(), ApplicationProtocol.TLS.label(), ApplicationProtocol.UDP.label());
+
+    private final ListenDefaults listen;
+    /**
+     * The TLS settings that the process started with. Their ACME part stays in effect after a configuration reload,
+     * because changing it requires a restart.
+     */
+    private final TlsConfig startedTls;
+
+    private final ControlLoop control;
+    private final CertificateFileWatcher certificateFiles;
+    private final Supplier<Set<InetSocketAddress>> ownAddresses;
+    private final StaticBackends staticBackends;
+    private final LocalApplications local;
+    /** Held while a policy is built and submitted, so that an older policy cannot overwrite a newer policy. */
+    private final Object policyLock = new Object();
+
+    /**
+     * Held while a proposed configuration change is validated. Each validation can use megabytes of memory, so
+     * concurrent proposals are validated one after another.
+     */
+    private final Object candidateLock = new Object();
+
+    private final ConfigurationWatch watch;
+
+    /**
+     * Completes when the control loop has applied the latest policy. The value is a dummy, to avoid keeping the real
+     * result in memory.
+     */
+    private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
+
+    /** Completes when the control loop has applied the latest static applications. */
+    private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
+
+    private volatile LoadedConfig loaded;
+    private volatile Documents documents =
+            new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
+
+    /**
+     * The shared configuration documents and their parsed form.
+     *
+     * @param problems the errors found while parsing. The invalid parts are left out of {@code read}
+     */
+    private record Documents(Configuration source, SharedConfigReader.Result read, List<Problem> problems) {
+        SharedConfig config() {
+            return read.config();
+        }
+    }
+
+    /**
+     * @param local serves the static backends that are directories or Unix sockets
+     * @param ownAddresses supplies the addresses on which this load balancer itself listens. Cluster members are not
+     *     allowed to announce these as application endpoints
+     */
+    ActiveConfig(
+            LoadedConfig loaded,
+            ListenDefaults listen,
+            ControlLoop control,
+            CertificateFileWatcher certificateFiles,
+            LocalApplications local,
+            Supplier<Set<InetSocketAddress>> ownAddresses) {
+        this.watch = new ConfigurationWatch(loaded, Role.LOAD_BALANCER);
+        this.loaded = loaded;
+        this.startedTls = loaded.config().loadBalancer().tls();
+        this.listen = listen;
+        this.control = control;
+        this.certificateFiles = certificateFiles;
+        this.ownAddresses = ownAddresses;
+        this.local = local;
+        this.staticBackends = new StaticBackends(
+                InetAddress::getAllByName,
+                applications -> applicationsApplied =
+                        control.staticApplications(applications).thenApply(status -> true));
+    }
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addProblems(this::problems);
+        context.addProblems(watch::problems);
+        context.addProblems(staticBackends::problems);
+        context.addCheck(watch::check);
+    }
+
+    @Override
+    public void start() {
+        certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
+    }
+
+    /** Returns the name of the listener on the default port, or empty if this process serves no clients. */
+    Optional<String> defaultListener() {
+        return listen.open()
+                ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
+                : Optional.empty();
+    }
+
+    /** Returns the effective TLS settings, combined from the file and the {@code defaults/acme} document. */
+    public TlsConfig tls() {
+        return loaded.config().loadBalancer().tls().withOrderingOf(startedTls).with(shared());
+    }
+
+    /** Returns the configuration from the file, the environment and the flags. */
+    public LoadedConfig loaded() {
+        return loaded;
+    }
+
+    /** Returns the configuration that operators have set through the admin API. */
+    public SharedConfig shared() {
+        return documents.config();
+    }
+
+    RegistryPolicy policy() {
+        Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
+        // We serve local directories and Unix sockets through internal ports. A backend must not register such a port
+        // as its own endpoint, because that bypasses the site's access filters.
+        local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
+        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared());
+    }
+
+    /** Resubmits the policy to the control loop, for example after this load balancer's addresses have changed. */
+    void updatePolicy() {
+        synchronized (policyLock) {
+            policyApplied = control.policy(policy()).thenApply(status -> true);
+        }
+    }
+
+    /**
+     * Returns a future that completes when the proxy uses all configuration changes submitted so far. It fails if the
+     * control loop could not apply them.
+     */
+    CompletableFuture<?> applied() {
+        return CompletableFuture.allOf(policyApplied, applicationsApplied);
+    }
+
+    /** Returns the static backends with their addresses resolved. May block on DNS lookups. */
+    List<StaticBackend> staticApplications() {
+        return staticBackends.use(this::servedBackends);
+    }
+
+    /**
+     * Returns the static backends. If a backend is a directory or a Unix socket, this method first makes it available
+     * on a loopback port.
+     */
+    private List<Application> servedBackends() {
+        List<Application> all = staticBackendConfigs(shared());
+        Set<LocalApplications.Served> targets = new HashSet<>();
+        all.forEach(backend -> served(backend).ifPresent(targets::add));
+        Map<LocalApplications.Served, Integer> ports = local.serve(targets);
+        return all.stream()
+                .map(backend ->
+                        served(backend).map(ports::get).map(backend::withPort).orElse(backend))
+                .toList();
+    }
+
+    private static Optional<LocalApplications.Served> served(Application backend) {
+        return backend.local().map(target -> new LocalApplications.Served(backend.name(), target));
+    }
+
+    /**
+     * Returns the static backends from the file and the shared documents. A document overrides a file entry with the
+     * same name.
+     */
+    private List<Application> staticBackendConfigs(SharedConfig shared) {
+        List<Application> fromFile = loaded.config().loadBalancer().staticBackends();
+        if (fromFile.isEmpty()) {
+            return shared.staticBackends();
+        }
+        List<Application> all = new ArrayList<>(shared.staticBackends());
+        for (Application backend : fromFile) {
+            if (shared.hasStaticBackend(backend.name())) {
+                all.replaceAll(next -> next.name().equals(backend.name())
+                        ? ApplicationSettings.withProtectionOf(backend, next)
+                        : next);
+            } else {
+                all.add(backend);
+            }
+        }
+        all.sort(Comparator.comparing(Application::name));
+        return all;
+    }
+
+    /** Returns whether the file or the shared documents define any static backends. */
+    boolean hasStaticBackends() {
+        return !shared().staticBackends().isEmpty()
+                || !loaded.config().loadBalancer().staticBackends().isEmpty();
+    }
+
+    /** Returns whether any static backend has no {@code listen-port}. */
+    boolean usesDefaultPort() {
+        return Stream.concat(
+                        loaded.config().loadBalancer().staticBackends().stream(),
+                        documents.config().staticBackends().stream())
+                .anyMatch(one -> one.listenPort() == null);
+    }
+
+    /** Applies a new set of shared documents. Never blocks. Must not be called concurrently. */
+    void use(Configuration next) {
+        SharedConfigReader.Result read = read(next);
+        List<Problem> problems = new ArrayList<>();
+        for (Problem problem : read.problems()) {
+            problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(problem));
+        }
+        SharedConfig before = documents.config();
+        boolean hadProblems = !documents.problems().isEmpty();
+        documents = new Documents(next, read, problems);
+        updatePolicy();
+        if (hadProblems || !problems.isEmpty()) {
+            List<Application> closed = unreadableBackends(next, read.config());
+            var unused = control.change(registry -> registry.unreadableStaticApplications(closed));
+        }
+        if (!before.staticBackends().equals(read.config().staticBackends())) {
+            staticBackends.useSoon(this::servedBackends);
+            if (!local.ports().isEmpty()) {
+                updatePolicy();
+            }
+        }
+    }
+
+    /**
+     * Returns placeholders that block the routes of invalid static backends. This keeps requests for those routes from
+     * reaching another application.
+     */
+    private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
+        List<Application> closed = new ArrayList<>();
+        all.contents("static-backends").forEach((name, text) -> {
+            if (!read.hasStaticBackend(name)) {
+                SharedConfigReader.placeholder(name, text).ifPresent(one -> closed.add(one));
+            }
+        });
+        return closed;
+    }
+
+    /**
+     * Parses a new configuration, skipping the documents that have not changed.
+     *
+     * @param earlier the parsed form of the old configuration
+     * @param before the old configuration
+     * @param after the new configuration
+     */
+    private static SharedConfigReader.Result read(
+            SharedConfigReader.Result earlier, Configuration before, Configuration after) {
+        SharedConfigReader reader = new SharedConfigReader(earlier);
+        for (DocumentKey key :
+                after.since(before).keys(document -> document.current().key())) {
+            reader.put(key.kind(), key.name(), after.content(key), after.lineage(key));
+        }
+        return reader.result();
+    }
+
+    /** Returns the errors in the current shared documents. The invalid parts of those documents are ignored. */
+    List<Problem> problems() {
+        return documents.problems();
+    }
+
+    @Override
+    public List<String> problems(Configuration candidate) {
+        synchronized (candidateLock) {
+            return problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
+        }
+    }
+
+    /**
+     * Returns the problems of the documents that differ between the two configurations. The other documents are not
+     * checked, because changing one document cannot make another invalid.
+     */
+    @Override
+    public List<String> newProblems(Configuration current, Configuration candidate) {
+        synchronized (candidateLock) {
+            return problemsOfChanged(current, candidate, control.status().registry());
+        }
+    }
+
+    /** Returns rules that validate documents in the same way as a running load balancer. */
+    public static ConfigurationRules rules() {
+        return candidate -> problemsOfChanged(Configuration.EMPTY, candidate, RegistryStatus.EMPTY);
+    }
+
+    private static List<String> problemsOfChanged(
+            Configuration current, Configuration candidate, RegistryStatus known) {
+        SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
+        return Stream.concat(
+                        changed.problems().stream().map(Problem::toString), misfits(changed.config(), known).stream())
+                .toList();
+    }
+
+    /**
+     * Returns errors for settings that do not fit an application's protocol, such as an HTTP filter on a TCP
+     * application. Such a setting could take the application offline or leave it unprotected.
+     */
+    private static List<String> misfits(SharedConfig changed, RegistryStatus known) {
+        Stream<String> ofUdp = known.applications().stream()
+                .filter(ApplicationStatus::isUdp)
+                .flatMap(one -> changed.application(one.name()).settings().notForUdp().stream()
+                        .map(key -> "applications/" + one.name() + ": " + key
+                                + " does not work with protocol udp; remove it"));
+        Stream<String> ofHttp = known.applications().stream()
+                .filter(one -> one.protocol() != null && NOT_HTTP.contains(one.protocol()))
+                .filter(one -> changed.application(one.name())
+                        .settings()
+                        .needsHttp(ApplicationProtocol.TLS.label().equals(one.protocol())))
+                .map(one -> "applications/" + one.name()
+                        + ": has a filter, condition or limit that needs HTTP, but the protocol is " + one.protocol()
+                        + "; use only the 'allow' and 'deny' filters, and only 'clients' conditions");
+        return Stream.concat(ofHttp, ofUdp).toList();
+    }
+
+    @Override
+    public boolean awaitInForce() {
+        // Static backends with host names reach the control loop only after their lookups.
+        staticApplications();
+        return control.change(registry -> false)
+                .thenApply(status -> true)
+                .completeOnTimeout(false, RELOAD_SECONDS, TimeUnit.SECONDS)
+                .join();
+    }
+
+    private SharedConfigReader.Result read(Configuration all) {
+        Documents known = documents;
+        return read(known.read(), known.source(), all);
+    }
+
+    /**
+     * Reloads the configuration file, and waits up to {@value #RELOAD_SECONDS} seconds until the proxy uses it.
+     *
+     * @param others called with the new configuration if it is valid
+     */
+    synchronized Reload reload(Consumer<LoadedConfig> others) {
+        Reload result = watch.reload(fresh -> {
+            certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
+            loaded = fresh;
+            staticApplications();
+            updatePolicy();
+            others.accept(fresh);
+        });
+        List<String> errors = new ArrayList<>(result.errors());
+        if (result.applied()) {
+            whyNotApplied().ifPresent(errors::add);
+        }
+        return new Reload(result.applied(), errors, result.needRestart());
+    }
+
+    private Optional<String> whyNotApplied() {
+        return applied()
+                .handle((done, failure) -> Optional.ofNullable(failure)
+                        .map(cause -> "the routes, because of a bug; please report the error shown in the log"))
+                .completeOnTimeout(
+                        Optional.of("the routes, which were not updated within " + RELOAD_SECONDS
+                                + " s; check the log and 'scrimp status'"),
+                        RELOAD_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
+    }
+
+    @Override
+    public void close() {
+        staticBackends.close();
+        certificateFiles.close();
+    }
+}

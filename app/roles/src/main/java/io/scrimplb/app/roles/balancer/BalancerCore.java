@@ -1,0 +1,648 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.admin.AdminServer;
+import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.core.api.ConfigResources;
+import io.scrimplb.app.core.api.CredentialResources;
+import io.scrimplb.app.core.api.LogLevel;
+import io.scrimplb.app.core.api.ProcessResources;
+import io.scrimplb.app.core.api.ReloadResource;
+import io.scrimplb.app.core.certificates.CertificateFileWatcher;
+import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.core.certificates.MissingCertificates;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.core.feature.AdminAddress;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.ConfigStore;
+import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.app.core.store.credentials.CredentialProblems;
+import io.scrimplb.app.core.store.credentials.CredentialStore;
+import io.scrimplb.app.core.store.embedded.EmbeddedStore;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.GuardTable;
+import io.scrimplb.app.routing.PlacementAnswers;
+import io.scrimplb.app.routing.SavedBackends;
+import io.scrimplb.app.routing.api.AnnouncementResources;
+import io.scrimplb.app.routing.api.EffectiveConfigResources;
+import io.scrimplb.app.routing.api.ExplainResource;
+import io.scrimplb.app.routing.api.RolloutResources;
+import io.scrimplb.app.routing.api.StatusJson;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.health.SharedHealthChecks;
+import io.scrimplb.app.routing.lease.LeaseService;
+import io.scrimplb.app.routing.lease.LeaseTable;
+import io.scrimplb.app.routing.local.DirectoryServers;
+import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TunnelLabels;
+import io.scrimplb.app.routing.rollout.service.RolloutService;
+import io.scrimplb.app.routing.rollout.service.SavedRollouts;
+import io.scrimplb.app.routing.rollout.service.VersionMeter;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.app.routing.tunnel.TunnelledBackends;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.telemetry.AccessLog;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds the components that every load balancer has: cluster membership, configuration, routing and the admin server.
+ * During setup, each {@link FeatureModule} looks up its dependencies here and adds its features. Setup ends with {@link
+ * #assemble}.
+ *
+ * <p>Components may be added or replaced only by the thread that creates the load balancer. All other methods are
+ * thread-safe.
+ */
+public final class BalancerCore {
+    private final ProxyEngine proxy;
+    private final Peers peers = new Peers();
+    private final Roster roster;
+    private final ClusterIdentity identity;
+    private final ClusterMembership cluster;
+    private final AccessControl access;
+    private final StateDirectory state;
+    private final SavedStates files;
+    private final Metrics metrics;
+    private final Clock clock = Clock.systemUTC();
+    private final CertificateRegistry certificates;
+    private final ListenDefaults listen;
+    private final TunnelLabels labels = new TunnelLabels();
+    private final ActiveConfig config;
+    private final Registry registry;
+    private final ControlLoop control;
+    private final MemberConditions conditions;
+    private final SharedHealthChecks healthChecks;
+    private final LoadBalancerStatus status;
+    private final AdminAddress admin;
+    private final DirectoryServers.Provider directories;
+    private final FeatureContext context = new FeatureContext();
+    private final Routing routing;
+    private final Readiness readiness;
+    private final Feature placements;
+    private final Feature proxyShutdown;
+    private final FeatureOrder opening = new FeatureOrder();
+    private final FeatureOrder starting = new FeatureOrder();
+    private final FeatureOrder leaving = new FeatureOrder();
+    private final FeatureOrder stopping = new FeatureOrder();
+
+    private final List<BalancerExtension> extensions = new CopyOnWriteArrayList<>();
+    private final AccessLogSlot accessLog;
+    private final LocalApplications local;
+    private final Feature stateFiles;
+    private final boolean replacing;
+    private @Nullable Function<ProxySpec, List<SpecProblem>> specTarget;
+    private @Nullable ConfigStore store;
+
+    /**
+     * Creates the components without starting them.
+     *
+     * @param accessLog receives the proxy's access log entries
+     * @param replacing whether this process is taking over the sockets of a running load balancer
+     */
+    public BalancerCore(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            ListenDefaults listen,
+            ProxyEngine proxy,
+            AccessLogSlot accessLog,
+            DirectoryServers.Provider directories,
+            boolean replacing) {
+        LoadBalancerConfig settings = loaded.config().loadBalancer();
+        ClusterMark mark = ClusterSetup.mark(identity.original());
+        long heapBytes = MemoryPlan.applicationHeapBytes();
+        this.identity = identity;
+        this.listen = listen;
+        this.proxy = proxy;
+        this.accessLog = accessLog;
+        this.directories = directories;
+        this.replacing = replacing;
+        this.metrics = context.metrics();
+        this.certificates = new CertificateRegistry(clock);
+        this.state = new StateDirectory(settings.tls().statePath());
+
+        // ---- The cluster
+        this.files = new SavedStates(state, Worker::named);
+        this.roster = new Roster(peers, files, Worker.named("roster"), clock);
+        var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
+        this.cluster = new ClusterMembership(
+                loaded,
+                identity,
+                credentials,
+                new CredentialRenewal(identity, Role.LOAD_BALANCER, credentials::learn),
+                peers,
+                roster,
+                metrics,
+                this::moved,
+                () -> proxy.activeExchanges() > 0 ? drainTime() : Duration.ZERO);
+        this.access = new AccessControl(credentials, identity, roster, cluster::joined);
+        this.admin =
+                new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
+        proxy.refuseEndpoints(AdminServer.endpointsAt(admin::address));
+
+        // ---- Routing
+        this.registry = new Registry(
+                identity.name(),
+                ConfigMapper.of(settings, settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
+                clock,
+                certificates.material());
+        var savedBackends = new SavedBackends(files, mark, clock);
+        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
+        this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
+        var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
+        var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
+        var updater = new ProxyUpdater(
+                proxy,
+                this::applySpec,
+                extensions,
+                metrics,
+                conditions,
+                uncovered,
+                savedBackends,
+                cluster,
+                gate,
+                labels,
+                listen.open());
+        this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
+        conditions.useRollouts(() -> control.status().registry().applications());
+        this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
+        proxy.addLocalEndpoints(local);
+        this.config = new ActiveConfig(
+                loaded,
+                listen,
+                control,
+                new CertificateFileWatcher(certificates),
+                local,
+                () -> cluster.ownAddresses(admin.address()));
+        var tunnels = new TunnelledBackends(proxy, control);
+        var credentialProblems = new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
+        this.status = new LoadBalancerStatus(
+                certificates,
+                control,
+                proxy,
+                config,
+                listen,
+                this::extensionUsesDefaultPort,
+                credentialProblems::absent,
+                this::label);
+        var leases = new LeaseService(
+                control,
+                proxy.healthChecks(),
+                new LeaseTable(
+                        files,
+                        mark,
+                        peers,
+                        roster,
+                        () -> cluster.address().getAddress(),
+                        Worker.named("leases"),
+                        heapBytes),
+                peers);
+        var revocations = new Revocations(access::admits, control, leases, proxy);
+        credentials.onRevocation(revocations::enforce);
+        identity.onRotation(revocations::enforce);
+        var rollouts = new RolloutService(
+                control,
+                registry.rollouts(),
+                new VersionMeter(proxy, () -> control.status().registry().applications()),
+                peers,
+                roster,
+                new SavedRollouts(files, mark),
+                Worker.named("rollouts"));
+        var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
+        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
+        var answers = new PlacementAnswers(
+                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
+        this.routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
+        var delivery = new CertificateDelivery(control, this::certificatesNotReady);
+        certificates.listen(delivery::deliver);
+        this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        if (replacing) {
+            readiness.replacesAnother();
+        }
+
+        // ---- The order of the features
+        this.stateFiles = Feature.of(files);
+        this.placements = Feature.onOpen(to -> to.addListener(answers));
+        this.proxyShutdown = Feature.onClose(proxy::close);
+
+        // When a member joins or leaves, the features are notified in this order. Keep 'tunnels' last in this call: it
+        // triggers a routing update, which needs the new peer list and readiness.
+        opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
+        opening.last(
+                conditions,
+                healthChecks,
+                leases,
+                away,
+                guards,
+                rollouts,
+                placements,
+                routing,
+                status,
+                credentialProblems);
+        opening.last(Feature.onOpen(to -> {
+            to.addResources(CredentialResources.of(access, config::loaded));
+            revocations.begin(registry);
+        }));
+        opening.last(api(rollouts, leases, uncovered), admin);
+
+        // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
+        starting.last(admin, cluster, Features.OTHERS);
+
+        // Routing opens the client ports, so it must wait until the other features have loaded their state.
+        starting.last(routing, Feature.onStart(cluster::publish), readiness);
+
+        // The order matters:
+        // 1. Report "not ready", so that new clients go elsewhere.
+        // 2. Freeze the routes, or leaving the cluster would remove all backends from them.
+        // 3. Leave the cluster, which closes the cluster port.
+        // 4. Close the tunnels. With the port closed, backends cannot reconnect.
+        leaving.last(readiness, Features.OTHERS, cluster, tunnels);
+
+        // The state files are closed after every feature that may still write to them.
+        stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
+        stopping.last(
+                Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
+    }
+
+    /**
+     * Returns a feature that registers the common admin API resources and miscellaneous problem reports, such as
+     * missing certificates.
+     */
+    private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
+        return Feature.onOpen(to -> {
+            to.addResources(new ConfigResources(store(), config, roster).resources());
+            to.addResources(ProcessResources.of(new LogLevel()));
+            to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
+            to.addResources(EffectiveConfigResources.of(
+                    config::loaded, config::shared, () -> control.status().registry(), this::origin));
+            to.addResources(List.of(
+                    new ExplainResource(request -> proxy.explain(request, this::label), status::now, this::label)
+                            .resource()));
+            to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
+            to.addResources(
+                    new AnnouncementResources(leases, () -> control.status().listeners()).list());
+            to.addProblems(uncovered::problems);
+        });
+    }
+
+    // ---- Extension points for modules
+
+    /** Adds features at the default position in the opening order, which is before the routing feature. */
+    public void add(Feature... features) {
+        opening.before(routing, features);
+    }
+
+    /** Adds an extension. Extensions are called in the order in which they were added. */
+    public void extend(BalancerExtension extension) {
+        extensions.add(extension);
+    }
+
+    /**
+     * Keeps the shared configuration in the given store instead of the built-in store. Only one module may call this
+     * method.
+     */
+    public void setStore(ConfigStore other) {
+        if (store != null) {
+            throw new IllegalStateException("another module has already set the store");
+        }
+        store = other;
+    }
+
+    /** Sets the access log. If none is set, access records are discarded. */
+    public void setAccessLog(AccessLog log) {
+        accessLog.set(log);
+    }
+
+    /**
+     * Lets a module intercept proxy configurations. Each new configuration is passed to {@code target}, which is then
+     * responsible for applying it to the proxy and returning any problems that the proxy reports. Only one module may
+     * call this method.
+     */
+    public void setSpecTarget(Function<ProxySpec, List<SpecProblem>> target) {
+        if (specTarget != null) {
+            throw new IllegalStateException("another module already receives the specs");
+        }
+        specTarget = target;
+    }
+
+    /** Completes the load balancer after all modules have added their features. Call it once. */
+    public Features assemble() {
+        ConfigStore used = store == null ? new EmbeddedStore(state, config, peers, roster) : store;
+        store = used;
+        used.listen(documents -> {
+            config.use(documents);
+            conditions.overrule(config.shared().withHealthCheck());
+            for (BalancerExtension extension : extensions) {
+                extension.documentsChanged(documents);
+            }
+        });
+        opening.after(config, used);
+        stopping.before(stateFiles, used);
+        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping.toList());
+    }
+
+    // ---- Services for modules
+
+    /**
+     * Finds a feature by its type, which may be an interface implemented by another module. Features may be missing
+     * until {@link #assemble} has been called.
+     */
+    public <T> Optional<T> find(Class<T> type) {
+        return opening.toList().stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst();
+    }
+
+    /** Reports an event for the event log. */
+    public void report(ClusterEvent event) {
+        extensions.forEach(extension -> extension.happened(event));
+    }
+
+    /** Reloads the configuration file and blocks until the proxy uses it. */
+    public Reload reload() {
+        Reload result = config.reload(fresh -> extensions.forEach(extension -> extension.reloaded(fresh)));
+        context.reloaded();
+        return result.withApplicationFiles(Optional.of(files), config.loaded());
+    }
+
+    /** Returns the current load balancer settings from the configuration file. */
+    public LoadBalancerConfig settings() {
+        return config.loaded().config().loadBalancer();
+    }
+
+    /** Returns how long in-flight requests may continue after shutdown begins. */
+    public Duration drainTime() {
+        return settings().timeouts().drain();
+    }
+
+    /** Returns whether this load balancer can serve clients. */
+    public boolean isReady() {
+        return readiness.notReady().isEmpty();
+    }
+
+    /** Returns whether this process is taking over from another process. */
+    public boolean isReplacing() {
+        return replacing;
+    }
+
+    /** Returns the data sources of the admin server. They are incomplete until all features have opened. */
+    public AdminSources adminSources() {
+        return new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(status::now), context.resources());
+    }
+
+    public List<BalancerExtension> extensions() {
+        return List.copyOf(extensions);
+    }
+
+    public ProxyEngine proxy() {
+        return proxy;
+    }
+
+    /** Returns the message channel to the other load balancers. */
+    public Peers peers() {
+        return peers;
+    }
+
+    /** Returns the roster, which tracks missing load balancers, the quorum size and the cluster time. */
+    public Roster roster() {
+        return roster;
+    }
+
+    /** Returns the secret or token with which this load balancer authenticates. */
+    public ClusterIdentity identity() {
+        return identity;
+    }
+
+    /** Returns the cluster membership feature, which joins the cluster when it is started. */
+    public ClusterMembership cluster() {
+        return cluster;
+    }
+
+    /** Returns the component that decides which members and API tokens are admitted. */
+    public AccessControl access() {
+        return access;
+    }
+
+    /** Returns the store of the shared configuration. It is not available before the features are opened. */
+    public ConfigStore store() {
+        return Objects.requireNonNull(store);
+    }
+
+    public StateDirectory state() {
+        return state;
+    }
+
+    /** Returns the files in the state directory. */
+    public SavedStates files() {
+        return files;
+    }
+
+    public Metrics metrics() {
+        return metrics;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    /** Returns the registry of all certificates presented to clients. */
+    public CertificateRegistry certificates() {
+        return certificates;
+    }
+
+    /** Returns the default listen address and ports. */
+    public ListenDefaults listen() {
+        return listen;
+    }
+
+    /** Returns the current configuration, which consists of the file and the shared documents. */
+    public ActiveConfig config() {
+        return config;
+    }
+
+    /** Returns the registry, which may be used only on the control thread or while a feature is being set up. */
+    public Registry registry() {
+        return registry;
+    }
+
+    /** Returns the control loop, which performs every change to the registry. */
+    public ControlLoop control() {
+        return control;
+    }
+
+    /**
+     * Returns the conditions that members report for their applications, for example that an application is draining.
+     */
+    public MemberConditions conditions() {
+        return conditions;
+    }
+
+    public SharedHealthChecks healthChecks() {
+        return healthChecks;
+    }
+
+    public LoadBalancerStatus status() {
+        return status;
+    }
+
+    public AdminAddress admin() {
+        return admin;
+    }
+
+    /** Returns the provider of file servers for applications that serve a directory. */
+    public DirectoryServers.Provider directories() {
+        return directories;
+    }
+
+    /** Returns the context with which features register when they open. */
+    public FeatureContext context() {
+        return context;
+    }
+
+    /**
+     * Returns the feature that opens the client ports. Modules can order their own features before or after this one;
+     * see {@link #opening} and {@link #starting}.
+     */
+    public Routing routing() {
+        return routing;
+    }
+
+    /**
+     * Returns the feature that decides whether this load balancer is ready for clients. Modules can start or stop their
+     * own features before or after this one.
+     */
+    public Readiness readiness() {
+        return readiness;
+    }
+
+    /**
+     * Returns the feature that tells backends at which URLs their applications are served. Modules can open their own
+     * features before or after this one; see {@link #opening}.
+     */
+    public Feature placements() {
+        return placements;
+    }
+
+    /**
+     * Returns the feature that closes the proxy. Modules can stop their own features before or after this one; see
+     * {@link #stopping}.
+     */
+    public Feature proxyShutdown() {
+        return proxyShutdown;
+    }
+
+    /**
+     * Returns the order in which features are opened. The same order is used to list the features' problems and to
+     * deliver cluster events to the features.
+     */
+    public FeatureOrder opening() {
+        return opening;
+    }
+
+    /**
+     * Returns the order in which features are started. {@link Features#OTHERS} is a placeholder for all unlisted
+     * features.
+     */
+    public FeatureOrder starting() {
+        return starting;
+    }
+
+    /**
+     * Returns the order in which {@link Feature#leave} is called. {@code Features.OTHERS} is a placeholder for all
+     * unlisted features.
+     */
+    public FeatureOrder leaving() {
+        return leaving;
+    }
+
+    /**
+     * Returns the order in which features are released and closed. {@code Features.OTHERS} is a placeholder for all
+     * unlisted features.
+     */
+    public FeatureOrder stopping() {
+        return stopping;
+    }
+
+    /** Registers a module's problem codes, so that problems reported by other members can be rendered. */
+    public void addCatalogue(ProblemCode.Catalogue catalogue) {
+        status.addCatalogue(catalogue);
+    }
+
+    private List<SpecProblem> applySpec(ProxySpec spec) {
+        return specTarget == null ? proxy.apply(spec) : specTarget.apply(spec);
+    }
+
+    private boolean ordersCertificates() {
+        return config.tls().ordersCertificates();
+    }
+
+    private List<String> certificatesNotReady() {
+        List<String> reasons = new ArrayList<>();
+        for (BalancerExtension extension : extensions) {
+            reasons.addAll(extension.certificatesNotReady());
+        }
+        return reasons;
+    }
+
+    private boolean extensionUsesDefaultPort() {
+        return extensions.stream().anyMatch(BalancerExtension::usesDefaultPort);
+    }
+
+    /** Asks the extensions where an application is defined. Returns empty if no extension provides the application. */
+    private Optional<ValueOrigin> origin(String application) {
+        return extensions.stream()
+                .flatMap(extension -> extension.origin(application).stream())
+                .findFirst();
+    }
+
+    /** Returns the display name for the address of a directory, socket or tunnel. Other addresses are unchanged. */
+    public String label(String address) {
+        String shown = local.label(address);
+        for (BalancerExtension extension : extensions) {
+            shown = extension.label(shown);
+        }
+        return labels.of(shown);
+    }
+
+    /**
+     * Called when this load balancer's address changes. The routing policy needs the new address in order to reject
+     * endpoints that point back at this load balancer.
+     */
+    private void moved() {
+        config.updatePolicy();
+        extensions.forEach(BalancerExtension::moved);
+    }
+}

@@ -1,0 +1,99 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.routing.status.ClusterEvent;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Hooks through which a feature module extends a load balancer; see {@link BalancerCore#extend}. Extensions are called
+ * in module order and on various threads. A method must not block unless its documentation allows it.
+ */
+public interface BalancerExtension {
+    /**
+     * Lets this extension modify a spec before the proxy receives it, for example to add filters. Called on the control
+     * thread. Only the first call, which precedes the opening of the ports, may block for a limited time.
+     */
+    default ProxySpec bind(ProxySpec spec) {
+        return spec;
+    }
+
+    /**
+     * Called on the control thread after the proxy has applied a spec. {@code problems} lists the parts that could not
+     * be applied.
+     */
+    default void applied(ProxySpec spec, List<SpecProblem> problems) {}
+
+    /**
+     * Reports the hosts that need a certificate. Called on the control thread whenever they change.
+     *
+     * @param hosts maps each host name to the rights of the source that defines it
+     */
+    default void certificateHostsChanged(Map<String, Claims> hosts) {}
+
+    /** Called on the control thread when the backends in the registry change. */
+    default void backendsChanged() {}
+
+    /** Called when the shared configuration changes, after {@link ActiveConfig} has been updated. */
+    default void documentsChanged(Configuration documents) {}
+
+    /** Called after the configuration file has been reloaded successfully. May block. */
+    default void reloaded(LoadedConfig fresh) {}
+
+    /** Called when this load balancer's cluster address changes. */
+    default void moved() {}
+
+    /** Called when a feature reports an event for the event log. */
+    default void happened(ClusterEvent event) {}
+
+    /**
+     * Returns the display name of the endpoint at an address, or the argument itself if the extension does not
+     * recognize it.
+     */
+    default String label(String address) {
+        return address;
+    }
+
+    /** Returns where the named application is defined, or empty if this extension does not provide it. */
+    default Optional<ValueOrigin> origin(String application) {
+        return Optional.empty();
+    }
+
+    /** Returns whether the extension offers an application that has no explicit listen port. */
+    default boolean usesDefaultPort() {
+        return false;
+    }
+
+    /** Returns the reasons why the correct certificates cannot be served yet. */
+    default List<String> certificatesNotReady() {
+        return List.of();
+    }
+
+    /**
+     * Returns the reasons why this extension's ports are not open yet. A new process does not take over from the old
+     * process until this list is empty.
+     */
+    default List<String> portsNotOpen() {
+        return List.of();
+    }
+
+    /** Called when another process has taken over and this process starts draining. */
+    default void replaced() {}
+
+    /**
+     * Blocks until the extension's in-flight requests have finished. Called after the proxy's requests have finished.
+     *
+     * @param limit the maximum time to wait; negative if the drain time has already elapsed
+     * @return whether all requests have finished
+     */
+    default boolean drain(Duration limit) {
+        return true;
+    }
+}

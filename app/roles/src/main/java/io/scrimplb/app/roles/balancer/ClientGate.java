@@ -1,0 +1,154 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.peers.PauseDetector;
+import io.scrimplb.app.core.process.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes clients wait until the load balancer's routes are up to date. Stale routes could cause a needless 503 or lead
+ * to a disabled application. Thread-safe.
+ *
+ * <p>At startup, clients wait in the kernel's listen backlog.
+ *
+ * <p>A suspended process can also miss updates. The routes therefore expire unless this class renews them regularly.
+ * After a suspension, requests wait until the process has caught up.
+ */
+public final class ClientGate implements AutoCloseable {
+    /**
+     * Maximum time that clients have to wait for up-to-date routes. After that, they are served with the routes known
+     * so far. Time during which the whole process is suspended does not count.
+     */
+    private static final Duration LONGEST = Duration.ofSeconds(10);
+
+    private static final Duration POLL = Duration.ofMillis(10);
+    private static final Duration RENEWAL = Duration.ofSeconds(1);
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(PauseDetector.PAUSE_MILLIS);
+    private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
+
+    private final Runnable accept;
+    private final LongConsumer expireRoutesAt;
+    private final Worker worker;
+    private final LongSupplier nanoTime;
+    private volatile boolean routesKnown;
+    private volatile boolean inForce;
+    private volatile BooleanSupplier shared = () -> false;
+
+    // Once the worker has started, these fields are accessed only on its thread.
+    private boolean waiting = true;
+    private long waitingSince;
+    private long steppedAt;
+    private boolean expires;
+    private @Nullable CompletableFuture<?> applied;
+
+    /**
+     * To save a thread, polling is suspended while this load balancer has no peers. Running this task resumes polling.
+     * Null while polling is active.
+     */
+    private @Nullable Runnable resting;
+
+    /**
+     * @param accept tells the proxy to accept connections
+     * @param expireRoutesAt sets when the proxy's routes become stale and requests must wait
+     * @param nanoTime a monotonic clock such as {@link System#nanoTime}
+     */
+    ClientGate(Runnable accept, LongConsumer expireRoutesAt, Worker worker, LongSupplier nanoTime) {
+        this.accept = accept;
+        this.expireRoutesAt = expireRoutesAt;
+        this.worker = worker;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Begins the startup period in which clients wait for the routes to become known. Call this after telling the proxy
+     * not to accept connections, and before opening the ports.
+     */
+    void shut() {
+        waitingSince = nanoTime.getAsLong();
+        worker.after(Duration.ofNanos(Readiness.SETTLE_NANOS), this::routesKnown);
+    }
+
+    /**
+     * Records that enough routes are known to serve clients, so that startup need not wait for more backends to
+     * announce their applications.
+     */
+    void routesKnown() {
+        routesKnown = true;
+    }
+
+    /**
+     * Starts polling until the state shared by the load balancers has arrived, and then applies it to the proxy.
+     * Clients are kept waiting until that is done. The callbacks must not block.
+     *
+     * @param shared tests whether there are other load balancers to share state with
+     * @param arrived tests whether the state has been received
+     * @param apply applies the state asynchronously. It is called again if it fails, or if this process was suspended
+     *     and may have missed changes
+     */
+    void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
+        this.shared = shared;
+        steppedAt = nanoTime.getAsLong();
+        worker.execute(() -> run(arrived, apply));
+    }
+
+    /** Resumes polling if another load balancer has appeared. */
+    void viewChanged() {
+        if (shared.getAsBoolean()) {
+            worker.execute(() -> {
+                if (resting != null) {
+                    resting.run();
+                }
+            });
+        }
+    }
+
+    private void run(BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
+        Runnable next = () -> run(arrived, apply);
+        try {
+            step(arrived, apply);
+        } finally {
+            resting = waiting || expires || !inForce ? null : next;
+            if (resting == null) {
+                worker.after(waiting ? POLL : RENEWAL, next);
+            }
+        }
+    }
+
+    private void step(BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
+        long now = nanoTime.getAsLong();
+        if ((expires || waiting) && now - steppedAt >= PAUSE_NANOS) {
+            waitingSince = waiting ? waitingSince + (now - steppedAt) : now;
+            waiting = true;
+            applied = null;
+        }
+        steppedAt = now;
+        if (arrived.getAsBoolean() && (applied == null || applied.isCompletedExceptionally())) {
+            applied = apply.get();
+        }
+        inForce = applied != null && applied.isDone() && !applied.isCompletedExceptionally();
+        if (waiting && ((routesKnown && inForce) || now - waitingSince >= LONGEST.toNanos())) {
+            waiting = false;
+            accept.run();
+        }
+        if (!waiting) {
+            expires = shared.getAsBoolean();
+            expireRoutesAt.accept(now + (expires ? PAUSE_NANOS : FOR_EVER_NANOS));
+        }
+    }
+
+    List<String> notReady() {
+        return inForce ? List.of() : List.of("the settings shared between the load balancers are not in effect yet");
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}

@@ -1,0 +1,328 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.cluster.ClusterAddress;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.cluster.ClusterSetup;
+import io.scrimplb.app.core.cluster.CredentialRenewal;
+import io.scrimplb.app.core.cluster.KnownSeeds;
+import io.scrimplb.app.core.cluster.MovingMembership;
+import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.store.credentials.CredentialStore;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.status.ClusterMetrics;
+import io.scrimplb.app.routing.status.SeedStatus;
+import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.Seed;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.SeedPublisher;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Manages a load balancer's cluster membership. Also publishes its address in the seed source, where other machines
+ * look for a member to join. Messages to other members are dropped until {@link #start} is called. Thread-safe.
+ */
+public final class ClusterMembership implements Feature {
+    private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
+
+    /** The settings that are only useful if other machines connect to the cluster port. */
+    private static final List<String> KEYS_FOR_OTHER_MACHINES =
+            List.of("bind-address", "advertise-address", "advertise-port", "resolver", "provider", "cluster-secret");
+
+    private final LoadedConfig loaded;
+    private final CredentialStore credentials;
+    private final AtomicBoolean onlyOnLoopback = new AtomicBoolean();
+    private final ClusterIdentity identity;
+    private final CredentialRenewal renewal;
+    private final Peers peers;
+    private final Roster roster;
+    private final Metrics metrics;
+    private final Runnable moved;
+    private final Supplier<Duration> inFlight;
+    private MembershipEvents events = new MembershipEvents() {};
+    private final long createdNanos = System.nanoTime();
+    private volatile boolean wasWithOthers;
+    private volatile boolean wasOnlyBalancer;
+    private volatile @Nullable SeedProvider seeds;
+    private volatile @Nullable Membership membership;
+    private volatile @Nullable ClusterAddress bound;
+    private volatile Optional<SeedPublication> publication = Optional.empty();
+
+    /**
+     * @param moved called when this member's address changes
+     * @param inFlight supplies how long the current requests may continue after shutdown begins
+     */
+    ClusterMembership(
+            LoadedConfig loaded,
+            ClusterIdentity identity,
+            CredentialStore credentials,
+            CredentialRenewal renewal,
+            Peers peers,
+            Roster roster,
+            Metrics metrics,
+            Runnable moved,
+            Supplier<Duration> inFlight) {
+        this.inFlight = inFlight;
+        this.loaded = loaded;
+        this.identity = identity;
+        this.credentials = credentials;
+        this.renewal = renewal;
+        this.peers = peers;
+        this.roster = roster;
+        this.metrics = metrics;
+        this.moved = moved;
+    }
+
+    @Override
+    public void open(FeatureContext context) throws StartException {
+        SeedProvider configured = ClusterSetup.seedProvider(loaded.config().seedSource());
+        seeds = identity.remembersLoadBalancers() ? new KnownSeeds(configured, this::remembered) : configured;
+        context.addProblems(identity::problems);
+        context.addProblems(this::problems);
+        roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
+        roster.open();
+        context.addProblems(roster::clockProblems);
+        context.addListener(peers);
+        peers.watch(
+                Runnable::run,
+                view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
+        events = context.listeners();
+        credentials.onChange(this::openPortIfNeeded);
+        ClusterMetrics.members(metrics, this::count);
+    }
+
+    /** Opens the cluster port, and joins in the background. */
+    @Override
+    public void start() throws StartException {
+        ClusterAddress place = ClusterAddress.of(loaded, Role.LOAD_BALANCER);
+        boolean alone = !expectsOtherMachines();
+        // The last argument reports changes of our IP address to the routing code. Changes during join() can be
+        // ignored, because routing has not read the address yet.
+        Membership joined = MovingMembership.join(
+                loaded.config(),
+                identity,
+                alone ? place.withLoopbackBind() : place,
+                provider(),
+                events,
+                () -> membership().ifPresent(started -> moved.run()));
+        membership = joined;
+        bound = place;
+        peers.connect(joined);
+        ClusterMetrics.messages(metrics, joined::stats);
+        InetSocketAddress local = place.bound(joined.view().self().address());
+        String host =
+                place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
+        identity.started(new Seed(host, local.getPort(), null));
+        renewal.start(joined);
+        onlyOnLoopback.set(alone);
+        openPortIfNeeded();
+    }
+
+    private boolean expectsOtherMachines() {
+        return !identity.generatedSecret()
+                || KEYS_FOR_OTHER_MACHINES.stream().anyMatch(loaded::isSet)
+                || credentials.expectsOtherMachines(identity.machineId());
+    }
+
+    private void openPortIfNeeded() {
+        if (onlyOnLoopback.get() && expectsOtherMachines() && onlyOnLoopback.getAndSet(false)) {
+            joined().listenOn(Objects.requireNonNull(bound).bind());
+        }
+    }
+
+    private List<Problem> problems() {
+        List<Problem> found = new ArrayList<>();
+        ClusterAddress place = bound;
+
+        if (place != null
+                && !loaded.config().cluster().secured()
+                && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
+            found.add(
+                    RoutingProblem.CLUSTER_OPEN.about(loaded.config().cluster().name()));
+        }
+        published()
+                .flatMap(SeedPublisher.Status::lastError)
+                .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
+        // Finding the other load balancers takes a while after startup. Do not report them as missing during that time.
+        if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
+            for (Map.Entry<String, String> lost : roster.lost().entrySet()) {
+                found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), lost.getValue()));
+            }
+        }
+        return found;
+    }
+
+    private List<Seed> remembered() {
+        return Stream.concat(
+                        identity.addresses().stream(),
+                        roster.otherAddresses().stream().map(address -> Seed.parse(address, Seed.DEFAULT_PORT)))
+                .toList();
+    }
+
+    /**
+     * Publishes this member's address once it has joined. A load balancer that has not found its cluster must not be
+     * advertised.
+     */
+    void publish() throws StartException {
+        publication = Optional.of(SeedPublication.of(loaded, provider(), this::address, metrics));
+        joined().whenJoined(() -> publication.ifPresent(SeedPublication::start));
+    }
+
+    /** @throws IllegalStateException before {@link #open} */
+    public SeedProvider provider() {
+        SeedProvider provider = seeds;
+        if (provider == null) {
+            throw new IllegalStateException("the seed source is not open");
+        }
+        return provider;
+    }
+
+    /**
+     * Returns the result of publishing this member's address to the seed source. Returns empty if publishing has not
+     * started or the source is read-only.
+     */
+    public Optional<SeedPublisher.Status> published() {
+        return publication.flatMap(SeedPublication::status);
+    }
+
+    /** @throws IllegalStateException before {@link #start} */
+    public Membership joined() {
+        Membership joined = membership;
+        if (joined == null) {
+            throw new IllegalStateException("not in a cluster");
+        }
+        return joined;
+    }
+
+    /** Returns the membership, or empty before {@link #start}. */
+    public Optional<Membership> membership() {
+        return Optional.ofNullable(membership);
+    }
+
+    /** Returns this member's address in the cluster. */
+    public InetSocketAddress address() {
+        return joined().view().self().address();
+    }
+
+    /**
+     * Returns this load balancer's admin and cluster addresses. They must never receive client traffic, so backends may
+     * not announce them as endpoints.
+     */
+    Set<InetSocketAddress> ownAddresses(Optional<InetSocketAddress> admin) {
+        Set<InetSocketAddress> own = new HashSet<>();
+        admin.ifPresent(own::add);
+        if (membership().isPresent()) {
+            InetSocketAddress reached = address();
+            ClusterAddress place = bound;
+            own.add(reached);
+            own.add(place == null ? reached : place.bound(reached));
+        }
+        return own;
+    }
+
+    /** Returns whether this member is still looking for a cluster to join. */
+    boolean isSearching() {
+        return membership().filter(joined -> !joined.joined()).isPresent();
+    }
+
+    /** Returns the number of members with the given role, or 0 before the first cluster view. */
+    int count(Role role) {
+        return membership().map(joined -> joined.view().count(role)).orElse(0);
+    }
+
+    void report(String backendId, List<String> problems) {
+        membership().ifPresent(joined -> joined.report(backendId, problems));
+    }
+
+    /**
+     * Reports this load balancer's in-flight requests to a draining backend. The report also lists unreachable load
+     * balancers, which may still be sending requests to the backend.
+     */
+    void progress(String backendId, DrainProgress progress) {
+        membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
+    }
+
+    /** Returns whether any other load balancer is known, including one that is currently missing from the cluster. */
+    boolean knowsOthers() {
+        return roster.present().size() > 1 || !roster.away().isEmpty();
+    }
+
+    /**
+     * Returns whether this load balancer may be cut off from its peers. That is the case if no peers remain and at
+     * least one of them disappeared without announcing a shutdown.
+     */
+    boolean hasLostAllOthers() {
+        return roster.present().size() <= 1 && !roster.unreachable().isEmpty();
+    }
+
+    /**
+     * Returns the status of the seed source, including when this member last published its address. Returns empty until
+     * {@link #open} has been called.
+     */
+    public Optional<SeedStatus> seedStatus() {
+        Optional<SeedPublisher.Status> published = published();
+        return Optional.ofNullable(seeds)
+                .map(source -> new SeedStatus(
+                        source.type(),
+                        source.location(),
+                        published.flatMap(SeedPublisher.Status::lastSuccess),
+                        published.flatMap(SeedPublisher.Status::lastError)));
+    }
+
+    /** Returns a mutable map of the threads that keep this member in the cluster. */
+    public Map<String, Executor> threads() {
+        return ClusterSetup.threads(membership);
+    }
+
+    /** Returns whether this was the only load balancer when {@link #leave} was called. */
+    public boolean wasOnlyBalancer() {
+        return wasOnlyBalancer;
+    }
+
+    /** Removes our address from the seed list and leaves the cluster. */
+    @Override
+    public void leave() {
+        renewal.close();
+        roster.leave(inFlight.get());
+        publication.ifPresent(SeedPublication::withdraw);
+        wasOnlyBalancer = count(Role.LOAD_BALANCER) <= 1;
+        membership().ifPresent(Membership::close);
+    }
+
+    @Override
+    public void release() {
+        roster.release();
+        close();
+    }
+
+    /** Leaves the cluster and closes the seed source. Idempotent. */
+    @Override
+    public void close() {
+        renewal.close();
+        roster.close();
+        publication.ifPresent(SeedPublication::close);
+        membership().ifPresent(Membership::close);
+    }
+}

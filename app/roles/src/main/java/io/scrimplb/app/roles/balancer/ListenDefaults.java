@@ -1,0 +1,116 @@
+package io.scrimplb.app.roles.balancer;
+
+import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The default listen address and ports of a load balancer.
+ *
+ * <p>An application that specifies no port is served on the default port. If the load balancer has certificates, that
+ * is the HTTPS port, and the HTTP port redirects to it. Otherwise it is the HTTP port.
+ *
+ * @param address the bind address of all listeners
+ * @param port the HTTP port
+ * @param httpsPort the HTTPS port
+ * @param open whether to listen for clients at all. If true, the default port is opened even if no application uses it
+ * @param problem present if port 80 or 443 was unavailable
+ */
+public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, Optional<Problem> problem) {
+    private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
+
+    /** The system property that replaces port 80, so that tests on the same host do not compete for one port. */
+    public static final String HTTP_PORT_PROPERTY = "scrimp.default-http-port";
+
+    private static final int HTTP_PORT = Integer.getInteger(HTTP_PORT_PROPERTY, 80);
+    private static final int UNPRIVILEGED_HTTP_PORT = 8080;
+    private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
+
+    /** Creates defaults for a load balancer that serves clients. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort) {
+        this(address, port, httpsPort, true);
+    }
+
+    /** Creates defaults with explicitly chosen ports. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
+        this(address, port, httpsPort, open, Optional.empty());
+    }
+
+    /**
+     * Returns the defaults for {@code scrimp orchestrator}, which serves no clients. The ports are never opened, but
+     * route planning needs their numbers to tell which applications share a port.
+     */
+    public static ListenDefaults closed() {
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
+    }
+
+    /**
+     * Returns the wildcard address with ports 80 and 443. If a port is unavailable, falls back to 8080 or 8443 and logs
+     * a warning.
+     *
+     * @param inherited the ports on which this process is already listening
+     */
+    public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) {
+        InetAddress everywhere = wildcard();
+        List<String> obstacles = new ArrayList<>();
+        boolean usesHttp = !tls.on() || tls.redirect().way() == TlsConfig.Redirect.Way.DEFAULT;
+        int http = inherited.contains(HTTP_PORT)
+                ? HTTP_PORT
+                : port(everywhere, HTTP_PORT, UNPRIVILEGED_HTTP_PORT, usesHttp, obstacles);
+        int https = inherited.contains(ListenerTlsPolicy.HTTPS_PORT)
+                ? ListenerTlsPolicy.HTTPS_PORT
+                : port(everywhere, ListenerTlsPolicy.HTTPS_PORT, UNPRIVILEGED_HTTPS_PORT, tls.on(), obstacles);
+        if (obstacles.isEmpty()) {
+            return new ListenDefaults(everywhere, http, https);
+        }
+        String port = (tls.on() ? https : http) + (tls.on() && usesHttp ? " (" + http + " redirects to it)" : "");
+        Problem problem = RoutingProblem.STANDARD_PORTS_UNAVAILABLE.of(port, String.join(" and ", obstacles));
+        log.warn("{}", problem.sentence());
+        return new ListenDefaults(everywhere, http, https, true, Optional.of(problem));
+    }
+
+    private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {
+        String obstacle = obstacle(address, usual);
+        if (obstacle != null && wanted) {
+            obstacles.add("port " + usual + " cannot be bound (" + obstacle + ")");
+        }
+        return obstacle == null ? usual : instead;
+    }
+
+    /** Tries to bind a port and returns the error message, or null on success. */
+    static @Nullable String obstacle(InetAddress address, int port) {
+        try (ServerSocket probe = new ServerSocket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(address, port));
+            return null;
+        } catch (IOException e) {
+            return String.valueOf(e.getMessage());
+        }
+    }
+
+    /** Returns the dual-stack wildcard address, or the IPv4 wildcard address if the machine has no IPv6. */
+    private static InetAddress wildcard() {
+        try {
+            InetAddress any = InetAddress.getByName("::");
+            if (obstacle(any, 0) == null) {
+                return any;
+            }
+            return InetAddress.getByName("0.0.0.0");
+        } catch (UnknownHostException e) {
+            throw new IllegalStateException("unexpected DNS lookup for an IP address", e);
+        }
+    }
+}

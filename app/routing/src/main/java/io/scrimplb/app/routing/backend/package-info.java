@@ -1,8 +1,0 @@
-/**
- * The components common to all backends, regardless of which feature modules the build contains. The modules add their
- * features to {@link io.scrimplb.app.routing.backend.BackendCore}.
- */
-@NullMarked
-package io.scrimplb.app.routing.backend;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,100 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of an application.
+ *
+ * @param protocol the announced protocol, or null if there is no usable announcement
+ * @param routes the routes, such as {@code :443 blog.example.com/} or {@code :5432 tcp}; must not be modified
+ * @param endpoints empty if all members have left
+ * @param forgottenAt when the application will lose its routes; null as long as it has endpoints
+ * @param waiting the number of queued requests, as reported by the proxy
+ * @param rollout the rollout state of the application's versions
+ */
+public record ApplicationStatus(
+        String name,
+        @Nullable String protocol,
+        List<Route> routes,
+        List<EndpointStatus> endpoints,
+        @Nullable Instant forgottenAt,
+        int waiting,
+        RolloutStatus rollout) {
+    public ApplicationStatus {
+        endpoints = List.copyOf(endpoints);
+    }
+
+    /** Creates a status with no queued requests and no rollout. */
+    public ApplicationStatus(
+            String name,
+            @Nullable String protocol,
+            List<Route> routes,
+            List<EndpointStatus> endpoints,
+            @Nullable Instant forgottenAt) {
+        this(name, protocol, routes, endpoints, forgottenAt, 0, RolloutStatus.NONE);
+    }
+
+    /**
+     * Returns a copy with the live data that only the proxy knows: the health and load of each endpoint, and the number
+     * of queued requests.
+     */
+    public ApplicationStatus with(UpstreamCondition condition) {
+        Map<String, UpstreamCondition.OfEndpoint> known = new HashMap<>();
+        condition.endpoints().forEach(endpoint -> known.put(endpoint.member() + ' ' + endpoint.backend(), endpoint));
+        List<EndpointStatus> judged = endpoints.stream()
+                .map(endpoint -> {
+                    UpstreamCondition.OfEndpoint there = known.get(endpoint.member() + ' ' + endpoint.address());
+                    return there == null ? endpoint : endpoint.with(there);
+                })
+                .toList();
+        return new ApplicationStatus(
+                name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged));
+    }
+
+    /** Returns a copy with the given endpoints. */
+    public ApplicationStatus with(List<EndpointStatus> others) {
+        return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout);
+    }
+
+    private RolloutStatus withStandIns(List<EndpointStatus> judged) {
+        RolloutPlan plan = rollout.plan();
+        // Check whether all active endpoints are down, in which case a standby version takes over. WAITING does not
+        // mean down: a healthy endpoint can keep that mark briefly after its version becomes active.
+        boolean stopped = plan.versions().size() > 1
+                && judged.stream()
+                        .filter(endpoint -> !plan.split().waits(version(endpoint)))
+                        .allMatch(endpoint -> !endpoint.serves()
+                                && !Set.of(EndpointFact.WAITING, EndpointFact.UNCHECKED)
+                                        .containsAll(endpoint.facts().keySet()));
+        if (!stopped) {
+            return rollout;
+        }
+        Set<String> serving = judged.stream()
+                .filter(EndpointStatus::serves)
+                .map(ApplicationStatus::version)
+                .collect(Collectors.toSet());
+        return new RolloutStatus(plan.withStandIns(serving), rollout.progress(), rollout.remembered());
+    }
+
+    private static String version(EndpointStatus endpoint) {
+        return Objects.requireNonNullElse(endpoint.version(), "");
+    }
+
+    /** Returns whether the endpoints are UDP ports, which cannot be checked by connecting. */
+    public boolean isUdp() {
+        return ApplicationProtocol.UDP.label().equals(protocol);
+    }
+}

@@ -1,0 +1,101 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.proxy.spec.RespondSpec;
+import java.net.InetSocketAddress;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * A definition that has been accepted, and now competes for its name and its routes.
+ *
+ * @param routes the requested routes, which all have one kind and one port; not empty
+ * @param settings the result of the defaults, the definition and the operator's override
+ * @param addresses the permitted endpoint addresses
+ * @param endpoints the addresses that may receive traffic. They differ only if the source is absent
+ * @param protections one element if the definition has access filters, and one if its override has
+ */
+record Candidate(
+        Definition definition,
+        List<Route> routes,
+        ApplicationVersion version,
+        ApplicationSettings settings,
+        ConnectionTerms connection,
+        List<InetSocketAddress> addresses,
+        List<InetSocketAddress> endpoints,
+        List<Guard.Protection> protections) {
+
+    /** The one order that decides every conflict. The keys after the source only make it total. */
+    static final Comparator<Candidate> ORDER = Comparator.comparing(
+                    (Candidate candidate) -> candidate.source().isLimited())
+            .thenComparing(Candidate::isDormant)
+            .thenComparing(candidate -> !candidate.isProtected())
+            .thenComparing(Candidate::isChild)
+            .thenComparing(candidate -> candidate.application().origin().kind())
+            .thenComparing(Candidate::name)
+            .thenComparing(candidate -> candidate.definition().timeMillis(), Comparator.reverseOrder())
+            .thenComparing(candidate -> candidate.definition().identity())
+            .thenComparing(candidate -> candidate.application().endpointName())
+            .thenComparing(candidate -> candidate.source().handle());
+
+    Application application() {
+        return definition.application();
+    }
+
+    Source source() {
+        return definition.source();
+    }
+
+    String name() {
+        return application().name();
+    }
+
+    boolean isProtected() {
+        return !protections.isEmpty();
+    }
+
+    Set<String> accessHashes() {
+        return protections.stream().map(Guard.Protection::hash).collect(Collectors.toSet());
+    }
+
+    /** Returns whether the endpoint is a child load balancer, which applies the application's own filters itself. */
+    boolean isChild() {
+        return application().branch() != null;
+    }
+
+    /** Returns whether a filter responds to the requests, in place of an endpoint. */
+    boolean onlyResponds() {
+        return addresses.isEmpty() && settings.filters().stream().anyMatch(RespondSpec.class::isInstance);
+    }
+
+    boolean answers() {
+        return !endpoints.isEmpty() || onlyResponds();
+    }
+
+    /**
+     * Returns whether the definition only holds a place for a stopped container, or for a machine that no longer
+     * answers. An application that is asleep or being deployed is not dormant.
+     */
+    boolean isDormant() {
+        if (application().isStopped()) {
+            return source().presence() == Source.Presence.LOST;
+        }
+        if (source().isAbsent()) {
+            return endpoints.isEmpty();
+        }
+        return (application().isContainer() || isChild()) && !answers();
+    }
+
+    List<String> hosts() {
+        return routes.stream()
+                .map(Route::host)
+                .filter(host -> !host.isEmpty())
+                .distinct()
+                .toList();
+    }
+}

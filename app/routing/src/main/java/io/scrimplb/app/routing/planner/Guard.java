@@ -1,0 +1,53 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.Route;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The record that a route was served with access filters. Load balancers save and share their guards, so that no
+ * crash, rename or outdated replica makes such a route public.
+ *
+ * @param route the route. Its port is {@link Route#UNKNOWN_PORT} if it is the default port, which changes when the
+ *     operator turns on HTTPS
+ * @param application the name under which the route was served
+ * @param protections the access filters and who set them; empty if the guard has ended
+ * @param removed whether {@code scrimp remove} ended the guard, which also drops the application's absent definitions
+ * @param stampMillis orders the changes to one route's guard; the highest stamp wins
+ */
+public record Guard(Route route, String application, List<Protection> protections, boolean removed, long stampMillis) {
+
+    /** Maximum number of guarded routes: ten for each of 1,000 applications. */
+    public static final int MAX_ROUTES = 10_000;
+
+    /** Maximum number of ended guards that are kept. If an older one returns from a peer, its route only closes again. */
+    public static final int MAX_ENDED = 1_000;
+
+    /** Orders the changes to one route's guard. In a tie, more protection wins. */
+    public static final Comparator<Guard> OLDEST_FIRST = Comparator.comparingLong(Guard::stampMillis)
+            .thenComparingInt(guard -> guard.protections().size())
+            .thenComparing(Guard::toString);
+
+    /** The layers of settings whose access filters count. Defaults do not. */
+    public enum Layer {
+        DEFINITION,
+        OVERRIDE
+    }
+
+    /**
+     * The access filters of one definition or override.
+     *
+     * @param hash a hash of the filters
+     * @param source the identity of the definition, or the application name of the override
+     * @param timeMillis the time of the definition or override, in milliseconds since 1970
+     */
+    public record Protection(Layer layer, String hash, String source, long timeMillis) {}
+
+    public Guard {
+        protections = List.copyOf(protections);
+    }
+
+    public boolean hasEnded() {
+        return protections.isEmpty();
+    }
+}

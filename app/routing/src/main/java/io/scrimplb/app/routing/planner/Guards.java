@@ -1,0 +1,348 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.config.settings.Lineage;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.planner.Guard.Layer;
+import io.scrimplb.app.routing.planner.Guard.Protection;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Applies the rules for {@link Guard guards} to a working copy of them, during one run of the planner. */
+final class Guards {
+
+    /** Maximum number of sources that one guard names. The newest are kept. */
+    private static final int MAX_SOURCES = 16;
+
+    private static final Comparator<Protection> ORDER = Comparator.comparing(Protection::layer)
+            .thenComparingLong(Protection::timeMillis)
+            .thenComparing(Protection::source)
+            .reversed();
+
+    /** The guard of one route on this load balancer. */
+    private static final class Entry {
+        /** There are several stored guards if the default port has changed to a port that had its own guard. */
+        private final List<Guard> stored = new ArrayList<>(1);
+
+        private String application = "";
+        private List<Protection> protections = new ArrayList<>();
+        private boolean removed;
+    }
+
+    private final RegistryPolicy policy;
+    private final Map<Route, Entry> entries = new HashMap<>();
+
+    /** The routes of the stored guards by kind, for finding conflicts between protocols. */
+    private final Map<Route.Kind, List<Route>> byKind = new EnumMap<>(Route.Kind.class);
+
+    /** The routes that have a guard or may get one. */
+    private final Set<Route> reserved = new HashSet<>();
+
+    Guards(Collection<Guard> stored, RegistryPolicy policy) {
+        this.policy = policy;
+        for (Guard guard : stored) {
+            Route route = resolved(guard.route());
+            Entry entry = entry(route);
+            if (entry.stored.isEmpty() || !guard.hasEnded()) {
+                entry.application = guard.application();
+            }
+            entry.stored.add(guard);
+            entry.protections.addAll(guard.protections());
+            if (!guard.hasEnded() && reserved.add(route)) {
+                byKind.computeIfAbsent(route.kind(), kind -> new ArrayList<>()).add(route);
+            }
+        }
+    }
+
+    private Entry entry(Route route) {
+        return entries.computeIfAbsent(route, absent -> new Entry());
+    }
+
+    private Route resolved(Route stored) {
+        ClaimPolicy claims = policy.claims();
+        if (stored.port() == Route.UNKNOWN_PORT) {
+            return stored.withPort(claims.defaultListenPort());
+        }
+        boolean moves = !stored.kind().takesWholePort() && claims.tls().movesToHttps(stored.port());
+        return moves ? stored.withPort(claims.tls().httpsPort()) : stored;
+    }
+
+    private Route storable(Route route) {
+        boolean onDefaultPort = route.kind() == Route.Kind.HTTP
+                && route.port() == policy.claims().defaultListenPort();
+        return onDefaultPort ? route.withPort(Route.UNKNOWN_PORT) : route;
+    }
+
+    /** Reserves room for the guards that a candidate needs, and returns false if the table is full. */
+    boolean reserve(Candidate candidate) {
+        if (!candidate.isProtected() || reserved.containsAll(candidate.routes())) {
+            return true;
+        }
+        List<Route> added = candidate.routes().stream()
+                .filter(route -> !reserved.contains(route))
+                .toList();
+        return reserved.size() + added.size() <= limitFor(candidate) && reserved.addAll(added);
+    }
+
+    /** Guards outlast a revocation, so limited credentials must leave room for the operator. */
+    static int limitFor(Candidate candidate) {
+        return candidate.source().isLimited() ? Guard.MAX_ROUTES / 2 : Guard.MAX_ROUTES;
+    }
+
+    /**
+     * Lifts the protection that the operator has taken out of overrides. A later revision is not enough, because it
+     * may have been written at a load balancer that had missed the protection.
+     */
+    void liftForOverrides() {
+        for (Entry entry : entries.values()) {
+            entry.protections.removeIf(protection -> protection.layer() == Layer.OVERRIDE
+                    && lineage(protection).descendsFrom(protection.timeMillis())
+                    && policy.claims().operatorSettings(protection.source()).isPresent()
+                    && currentHash(protection).isEmpty());
+            entry.protections.replaceAll(this::atCurrentRevision);
+        }
+    }
+
+    /** A guard follows the edits of its override even while nothing is served, because the store forgets old revisions. */
+    private Protection atCurrentRevision(Protection protection) {
+        if (protection.layer() != Layer.OVERRIDE || currentHash(protection).isEmpty()) {
+            return protection;
+        }
+        Lineage lineage = lineage(protection);
+        boolean restored = lineage.stampMillis() > protection.timeMillis()
+                && currentHash(protection).equals(protection.hash());
+        return restored || lineage.descendsFrom(protection.timeMillis())
+                ? new Protection(Layer.OVERRIDE, protection.hash(), protection.source(), lineage.stampMillis())
+                : protection;
+    }
+
+    private Lineage lineage(Protection override) {
+        return policy.shared().overrideLineage(override.source());
+    }
+
+    private String currentHash(Protection override) {
+        return policy.claims().defaults().overrideAccessHash(override.source());
+    }
+
+    /** Lifts the protection that a candidate's source had given to its routes, if it now defines them without any. */
+    void liftFor(Candidate candidate) {
+        if (candidate.protections().stream().anyMatch(protection -> protection.layer() == Layer.DEFINITION)) {
+            return;
+        }
+        for (Route route : candidate.routes()) {
+            Entry entry = entries.get(route);
+            if (entry != null && isOwnSource(entry, candidate)) {
+                entry.protections.removeIf(protection -> protection.layer() == Layer.DEFINITION);
+            }
+        }
+    }
+
+    /**
+     * Returns whether the candidate is the present word of a source that set the guard. Under the same name, an
+     * equal time is enough, because filters can also change through a variable or an included file.
+     */
+    private static boolean isOwnSource(Entry entry, Candidate candidate) {
+        Definition definition = candidate.definition();
+        boolean sameName = entry.application.equals(candidate.name());
+        return !definition.source().isAbsent()
+                && entry.protections.stream()
+                        .anyMatch(protection -> protection.layer() == Layer.DEFINITION
+                                && (protection.timeMillis() < definition.timeMillis()
+                                        || (sameName && protection.timeMillis() == definition.timeMillis()))
+                                && protection.source().equals(definition.identity()));
+    }
+
+    /** Returns the name of the application whose guard keeps a candidate from a route, if any. */
+    Optional<String> obstacle(Candidate candidate, Route route) {
+        for (Entry entry : affectedBy(route)) {
+            if (!entry.protections.stream().allMatch(required -> satisfies(candidate, entry, required))) {
+                return Optional.of(entry.application);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private boolean satisfies(Candidate candidate, Entry entry, Protection required) {
+        return candidate.protections().stream()
+                        .anyMatch(offered ->
+                                offered.hash().equals(required.hash()) || replaces(candidate, offered, entry, required))
+                || (required.layer() == Layer.DEFINITION && isOwnSource(entry, candidate));
+    }
+
+    private boolean replaces(Candidate candidate, Protection offered, Entry entry, Protection required) {
+        boolean later = offered.timeMillis() > required.timeMillis();
+        boolean sameSource = offered.source().equals(required.source());
+        if (sameSource && required.layer() == Layer.OVERRIDE) {
+            // The guard has moved to the current revision if that descends from the protecting one.
+            return offered.timeMillis() == required.timeMillis();
+        }
+        // A file that is restored from a backup has its old time. An old container, however, may merely have restarted.
+        boolean restored = sameSource
+                && offered.layer() == Layer.DEFINITION
+                && !candidate.application().isContainer()
+                && !candidate.source().isAbsent();
+        // Filters that the guard already lists replace nothing. Otherwise a re-created container could lose the
+        // password of its override, only because it has always had an allow list.
+        boolean isNew =
+                entry.protections.stream().noneMatch(known -> known.hash().equals(offered.hash()));
+        return (later && sameSource) || ((later || restored) && isNew && restrictsEveryRequest(candidate));
+    }
+
+    /** A deny list or a rule for one path counts as protection, but must not take the place of a password. */
+    private boolean restrictsEveryRequest(Candidate candidate) {
+        List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
+        return candidate.settings().filters().stream()
+                .filter(filter -> !defaults.contains(filter))
+                .anyMatch(filter -> filter instanceof AuthSpec
+                        || filter instanceof AllowSpec
+                        || filter instanceof ClientCertificateSpec);
+    }
+
+    /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */
+    private List<Entry> affectedBy(Route route) {
+        List<Entry> affected = new ArrayList<>(1);
+        if (entries.containsKey(route)) {
+            affected.add(entry(route));
+        }
+        byKind.forEach((kind, routes) -> {
+            if (kind != route.kind()) {
+                routes.stream().filter(other -> overlap(route, other)).forEach(other -> affected.add(entry(other)));
+            }
+        });
+        return affected;
+    }
+
+    /** Returns whether two routes of different kinds would compete for the same connections. */
+    static boolean overlap(Route first, Route second) {
+        return first.kind() != second.kind()
+                && ListenPort.of(first).equals(ListenPort.of(second))
+                && (first.kind().takesWholePort()
+                        || second.kind().takesWholePort()
+                        || first.host().equals(second.host()));
+    }
+
+    /**
+     * Records that an application serves a route, to which {@link #obstacle} has admitted it.
+     *
+     * @param absent the applications that are absent or stopped. A stand-in leaves their guards as they are, so that
+     *     they get their routes back after a restart
+     */
+    void recordServed(Route route, MergedApplication application, Set<String> absent) {
+        Candidate first = application.first();
+        if (!first.isProtected()
+                || first.isDormant()
+                || application.rollout().plan().keepsWaiting(first.version())) {
+            return;
+        }
+        Entry entry = entry(route);
+        if (!entry.protections.isEmpty()
+                && absent.contains(entry.application)
+                && !entry.application.equals(first.name())) {
+            return;
+        }
+        boolean wasLifted = !entry.stored.isEmpty()
+                && entry.stored.stream().allMatch(Guard::hasEnded)
+                && entry.application.equals(first.name());
+        if (wasLifted && first.source().isAbsent()) {
+            // Another load balancer has newer word from that source.
+            return;
+        }
+        List<Protection> all = new ArrayList<>(entry.protections);
+        all.removeIf(known -> first.protections().stream()
+                .noneMatch(current ->
+                        current.layer() == known.layer() && current.hash().equals(known.hash())));
+        List<Protection> serving = application.members().stream()
+                .flatMap(member -> member.protections().stream())
+                .toList();
+        if (!all.containsAll(serving)) {
+            // A source that a later one has replaced can no longer lift the guard. Later sources stay, because another
+            // load balancer may serve them, and the two would keep overwriting each other's guard.
+            all.removeIf(known -> known.timeMillis() < first.definition().timeMillis());
+            all.addAll(serving);
+        }
+        all.sort(ORDER);
+        Set<String> sources = new HashSet<>();
+        all.removeIf(protection -> !sources.add(protection.source()) || sources.size() > MAX_SOURCES);
+        if (!all.equals(entry.protections)) {
+            entry.application = first.name();
+            entry.protections = all;
+        }
+    }
+
+    /**
+     * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
+     * {@code /}. If its own source has also dropped the protection, the guard ends.
+     */
+    boolean passToCovering(Route route, Candidate covering) {
+        Entry entry = entry(route);
+        boolean own = entry.application.equals(covering.name())
+                && entry.protections.stream()
+                        .allMatch(required -> covering.accessHashes().contains(required.hash())
+                                || (required.layer() == Layer.DEFINITION && isOwnSource(entry, covering)));
+        if (own && !covering.isProtected()) {
+            entry.protections.clear();
+        }
+        return own;
+    }
+
+    /** Returns whether only the definitions of one machine have guarded a route. */
+    boolean isSetOnlyBy(Route route, Source machine) {
+        return entry(route).protections.stream()
+                .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
+    }
+
+    /** Ends a route's guard for {@code scrimp remove}. */
+    void remove(Route route, String application) {
+        Entry entry = entry(route);
+        entry.application = application;
+        entry.protections.clear();
+        entry.removed = true;
+    }
+
+    /** Returns the guarded routes, each with the name of its application. */
+    Map<Route, String> routes() {
+        Map<Route, String> routes = new HashMap<>();
+        entries.forEach((route, entry) -> {
+            if (!entry.protections.isEmpty()) {
+                routes.put(route, entry.application);
+            }
+        });
+        return routes;
+    }
+
+    /** Returns the guards that differ from the stored guards, sorted by route. */
+    List<Guard> changes(Instant now) {
+        List<Guard> changes = new ArrayList<>();
+        entries.forEach((route, entry) -> {
+            List<Protection> protections = entry.protections.stream().distinct().toList();
+            // The stamp is the time of the definition, so that a load balancer with an empty disk or an outdated copy
+            // cannot overwrite the guard of a later definition.
+            long defined =
+                    protections.stream().mapToLong(Protection::timeMillis).max().orElse(0);
+            long time = entry.removed ? now.toEpochMilli() : Math.min(defined, now.toEpochMilli());
+            if (entry.stored.isEmpty() && (entry.removed || !protections.isEmpty())) {
+                changes.add(new Guard(storable(route), entry.application, protections, entry.removed, time));
+            }
+            for (Guard stored : entry.stored) {
+                if (entry.removed || !stored.protections().equals(protections)) {
+                    long stamp = Math.max(time, stored.stampMillis() + 1);
+                    changes.add(new Guard(stored.route(), entry.application, protections, entry.removed, stamp));
+                }
+            }
+        });
+        changes.sort(Comparator.comparing(Guard::route, Route.ORDER));
+        return changes;
+    }
+}

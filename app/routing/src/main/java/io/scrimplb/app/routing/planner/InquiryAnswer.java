@@ -1,0 +1,202 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.proxy.spec.AdminState;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Answers the questions that {@code scrimp add} and {@code scrimp remove} ask on the machine of a source. */
+public record InquiryAnswer(Plan plan, Source asker) {
+
+    /**
+     * Returns why an application cannot be added, or an empty list.
+     *
+     * @param trial the plan in which {@code wanted} replaces the asker's present definition
+     */
+    public List<String> obstacles(Application wanted, Plan trial) {
+        String name = wanted.name();
+        Set<Problem> obstacles = new LinkedHashSet<>();
+        for (Route route : own(trial.admission().accepted(), name)
+                .flatMap(candidate -> candidate.routes().stream())
+                .toList()) {
+            if (wouldForwardToItself(wanted, route.port())) {
+                obstacles.add(RegistryProblem.ADD_SAME_PORT.about(name, ListenPort.of(route)));
+            }
+        }
+        // The new definition may come first in the order, but a command must not take anything from a running
+        // application.
+        plan.routes().served().keySet().stream()
+                .sorted(Route.ORDER)
+                .flatMap(route -> loss(route, name, trial).stream())
+                .findFirst()
+                .ifPresent(obstacles::add);
+        if (obstacles.isEmpty()) {
+            problems(trial, name).filter(Problem::isError).forEach(obstacles::add);
+        }
+        return obstacles.stream().map(Problem::details).toList();
+    }
+
+    private Optional<Problem> loss(Route route, String added, Plan trial) {
+        MergedApplication holder = Objects.requireNonNull(plan.routes().served().get(route));
+        if (holder.first().isDormant() || trial.routes().routesOf(holder.name()).contains(route)) {
+            return Optional.empty();
+        }
+        if (!holder.name().equals(added)) {
+            return Optional.of(RegistryProblem.ADD_ROUTE_TAKEN.about(added, holder.name(), route));
+        }
+        boolean shared = own(holder.members(), added).count() < holder.members().size();
+        return shared ? Optional.of(RegistryProblem.ADD_NAME_TAKEN.about(added)) : Optional.empty();
+    }
+
+    private boolean wouldForwardToItself(Application wanted, int listenPort) {
+        var listener =
+                new InetSocketAddress(plan.settings().policy().forwarding().listenAddress(), listenPort);
+        return wanted.host() == null
+                && wanted.hasPort()
+                && asker.facts()
+                        .address()
+                        .filter(host -> plan.settings()
+                                .addresses()
+                                .isBoundAt(listener, new InetSocketAddress(host, wanted.applicationPort())))
+                        .isPresent();
+    }
+
+    /**
+     * Reports the URLs or the problems of an application that the asker has just saved. The state is {@code FREE} until
+     * the plan contains that definition.
+     *
+     * @param isOpen tests whether the proxy listens on a port
+     */
+    public Placement serving(long number, Application wanted, Predicate<ListenPort> isOpen) {
+        String name = wanted.name();
+        boolean arrived = Stream.concat(
+                        plan.admission().accepted().stream().map(Candidate::definition),
+                        plan.admission().refused().stream().map(Admission.Refusal::definition))
+                .filter(definition -> isOwn(definition, name))
+                .map(Definition::application)
+                .anyMatch(known -> known.hasRoutesOf(wanted)
+                        && Objects.equals(
+                                known.options().settings(), wanted.options().settings()));
+        // A shared document is in effect before anybody asks, and may have inherited settings from the file.
+        if (!arrived && asker.kind() != Source.Kind.STATIC) {
+            return new Placement(number, Placement.State.FREE, List.of(), List.of());
+        }
+        List<String> notes =
+                new ArrayList<>(problems(plan, name).map(Problem::details).toList());
+        List<Candidate> members =
+                plan.application(name).map(MergedApplication::members).orElse(List.of());
+        Candidate own =
+                own(members, name).filter(Candidate::answers).findFirst().orElse(null);
+        if (own == null || !plan.routes().routesOf(name).containsAll(own.routes())) {
+            return new Placement(
+                    number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
+        }
+        ListenPort port = ListenPort.of(own.routes().get(0));
+        if (!isOpen.test(port)) {
+            return new Placement(
+                    number,
+                    Placement.State.REFUSED,
+                    List.of(),
+                    List.of(RegistryProblem.ADD_PORT_NOT_OPEN.about(name, port).details()));
+        }
+        if (own(members, name).count() < members.size()) {
+            notes.add(
+                    "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
+        }
+        notes.addAll(plan.localHttpsNotes(Set.of(name)));
+        if (plan.stateOf(own) != AdminState.ENABLED) {
+            notes.add(MemberStatus.operatorDrainReminder(name, asker.machine()));
+        }
+
+        List<Route> routes = new ArrayList<>(
+                plan.settings().material().localRootPublished()
+                        ? plan.listeners().localHttpsOf(name)
+                        : List.of());
+        routes.removeIf(route -> !isOpen.test(ListenPort.of(route)));
+        routes.addAll(own.routes());
+        List<String> urls = routes.stream()
+                .limit(WireLimits.REPORT_LINES)
+                .map(route -> route.url(plan.listeners().isEncrypted(route.port())))
+                .toList();
+        boolean localHttps = routes.stream()
+                .anyMatch(route -> route.kind() == Route.Kind.HTTP
+                        && plan.listeners().isEncrypted(route.port())
+                        && CertificateNames.isLocal(route.host()));
+        return new Placement(number, Placement.State.SERVED, urls, notes, localHttps);
+    }
+
+    /**
+     * Returns the changes that end the guards, and drop the absent definitions, of an application or a URL. Routes that
+     * a present source still serves are left alone. A limited machine can end only its own guards.
+     */
+    public List<Guard> removals(String nameOrUrl, Collection<Guard> storedGuards, Instant now) {
+        var guards = new Guards(storedGuards, plan.settings().policy());
+        Map<Route, String> removable = guards.routes();
+        plan.routes().served().forEach((route, application) -> {
+            if (application.members().stream()
+                    .allMatch(member -> member.isDormant()
+                            || member.source().isAbsent()
+                            || application.rollout().plan().keepsWaiting(member.version()))) {
+                if (application.first().source().isAbsent()) {
+                    removable.put(route, application.name());
+                }
+            } else {
+                removable.remove(route);
+            }
+        });
+        List<Route> heldBack = plan.routes().heldBack().keySet().stream()
+                .filter(route -> hasUrl(route, nameOrUrl))
+                .toList();
+        removable.forEach((route, name) -> {
+            boolean named = name.equals(nameOrUrl)
+                    || hasUrl(route, nameOrUrl)
+                    || heldBack.stream().anyMatch(other -> Guards.overlap(route, other));
+            if (named && asker.allows(route) && (!asker.isLimited() || guards.isSetOnlyBy(route, asker))) {
+                guards.remove(route, name);
+            }
+        });
+        return guards.changes(now).stream().filter(Guard::removed).toList();
+    }
+
+    /** A URL without a port also matches the default port, which is not 80 or 443 for an unprivileged process. */
+    private boolean hasUrl(Route route, String typed) {
+        boolean onDefaultPort =
+                route.port() == plan.settings().policy().claims().defaultListenPort();
+        return Stream.of(false, true)
+                .flatMap(tls -> Stream.of(route, onDefaultPort ? route.withPort(tls ? 443 : 80) : route)
+                        .map(shown -> shown.url(tls)))
+                .anyMatch(url -> Admission.withoutTrailingSlash(url).equals(Admission.withoutTrailingSlash(typed)));
+    }
+
+    private Stream<Problem> problems(Plan in, String name) {
+        return in.findings().of(asker.handle()).stream()
+                .filter(problem -> problem.subject().name().equals(name));
+    }
+
+    private Stream<Candidate> own(List<Candidate> candidates, String name) {
+        return candidates.stream().filter(candidate -> isOwn(candidate.definition(), name));
+    }
+
+    /** Returns whether a command on the asker's machine writes this definition of the named application. */
+    public boolean isOwn(Definition definition, String name) {
+        Application application = definition.application();
+        return definition.source().handle().equals(asker.handle())
+                && application.name().equals(name)
+                && !application.isContainer();
+    }
+}

@@ -1,0 +1,171 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.VersionRange;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.rollout.OfferedVersion;
+import io.scrimplb.app.routing.rollout.RolloutInput;
+import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.app.routing.rollout.RolloutSnapshot;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The definitions that share a name, as one application.
+ *
+ * @param first the definition that supplies the routes and the settings
+ * @param members the definitions that supply endpoints, in order
+ * @param rollout which versions get requests
+ */
+record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapshot rollout) {
+
+    /** @param named the candidates with one name, in {@link Candidate#ORDER}; not empty */
+    static MergedApplication of(List<Candidate> named, RolloutInput versions, Findings findings) {
+        List<Candidate> candidates = named.stream()
+                .filter(candidate -> !isSuperseded(candidate, named))
+                .toList();
+        RolloutSnapshot rollout = versions.of(named.get(0).name()).withVersions(offeredVersions(candidates), versions);
+        RolloutPlan gate = rollout.plan();
+        Candidate first = candidates.stream()
+                .filter(candidate -> !gate.holdsBack(candidate.version()))
+                .findFirst()
+                .orElse(candidates.get(0));
+        if (gate.isBlocked()) {
+            findings.add(RegistryProblem.NO_VERSION_MAY_SERVE.about(
+                    first.name(), gate.versions().get(0).sentence()));
+        }
+
+        List<Candidate> members = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            Optional<Problem> conflict = candidate == first ? Optional.empty() : conflict(first, candidate);
+            if (conflict.isEmpty()) {
+                members.add(candidate);
+            }
+            if (candidate != first
+                    && !candidate.isDormant()
+                    && !candidate.source().isAbsent()) {
+                conflict.or(() -> ignoredSettings(first, candidate))
+                        .ifPresent(problem -> findings.add(candidate.definition(), problem));
+            }
+        }
+        // Nobody reports the state of an absent machine's endpoints, so they are only a fallback.
+        if (members.stream()
+                .anyMatch(member ->
+                        !member.source().isAbsent() && member.answers() && !gate.holdsBack(member.version()))) {
+            members.removeIf(member -> member.source().isAbsent());
+        }
+        return new MergedApplication(first, members, rollout);
+    }
+
+    String name() {
+        return first.name();
+    }
+
+    /** Returns whether a backend with a limited credential can see the application's requests. */
+    boolean isLimited() {
+        return members.stream().anyMatch(member -> member.source().isLimited());
+    }
+
+    /** Returns whether the credentials of all members allow a further listen port. */
+    boolean allowsPort(int port) {
+        return members.stream().allMatch(member -> member.source().claims().allowsPort(port));
+    }
+
+    /** Returns whether a definition is left over from an earlier run of a backend that has returned. */
+    private static boolean isSuperseded(Candidate old, List<Candidate> named) {
+        return old.source().isAbsent()
+                && named.stream()
+                        .anyMatch(other -> !other.source().isAbsent()
+                                && !Collections.disjoint(old.addresses(), other.addresses()));
+    }
+
+    private static List<OfferedVersion> offeredVersions(List<Candidate> candidates) {
+        List<OfferedVersion> offered = new ArrayList<>();
+        for (Candidate candidate : candidates) {
+            if (!candidate.endpoints().isEmpty()) {
+                Branch branch = candidate.application().branch();
+                offered.add(new OfferedVersion(
+                        candidate.version(),
+                        branch == null ? candidate.endpoints().size() : branch.endpoints(),
+                        candidate.application().options().compatibleWith().stream()
+                                .map(VersionRange::new)
+                                .toList(),
+                        candidate.settings().rollout()));
+            }
+        }
+        return offered;
+    }
+
+    /** Returns why another definition cannot add its endpoints to those of the first. */
+    private static Optional<Problem> conflict(Candidate first, Candidate other) {
+        RegistryProblem code;
+        if (other.application().protocol() != first.application().protocol()) {
+            code = RegistryProblem.PROTOCOLS_DIFFER;
+        } else if (Collections.disjoint(new HashSet<>(first.routes()), other.routes())) {
+            code = RegistryProblem.ROUTES_DIFFER;
+        } else if (!first.routes().stream().allMatch(other.source()::allows)) {
+            code = RegistryProblem.ROUTES_NOT_IN_TOKEN;
+        } else if (!other.accessHashes().equals(first.accessHashes())) {
+            code = RegistryProblem.FILTERS_DIFFER;
+        } else if (first.isChild() != other.isChild() && !canMixLevels(first, other)) {
+            code = RegistryProblem.LEVELS_DIFFER;
+        } else {
+            return Optional.empty();
+        }
+        return Optional.of(
+                code.of(other.definition().place(), first.definition().place()));
+    }
+
+    /**
+     * Returns whether a child load balancer and a directly attached backend can serve together. Filters run before an
+     * endpoint is chosen, so a child's requests pass the backend's filters here, and again at the child.
+     */
+    private static boolean canMixLevels(Candidate first, Candidate other) {
+        List<FilterSpec> applied = first.settings().filters();
+        List<FilterSpec> others = other.settings().filters();
+        if (first.isChild()) {
+            return applied.containsAll(others);
+        }
+        return applied.stream().allMatch(filter -> others.contains(filter) || isRepeatable(filter.unconditional()));
+    }
+
+    private static boolean isRepeatable(FilterSpec filter) {
+        if (filter instanceof HeadersSpec headers) {
+            return headers.request().add().isEmpty() && headers.response().add().isEmpty();
+        }
+        if (filter instanceof AuthSpec auth) {
+            return auth.basic().forwardsPassword();
+        }
+        return !(filter instanceof RewriteSpec || filter instanceof ClientCertificateSpec);
+    }
+
+    private static Optional<Problem> ignoredSettings(Candidate first, Candidate other) {
+        List<String> keys = new ArrayList<>(other.settings().differences(first.settings()));
+        if (!other.version().equals(first.version())) {
+            keys.remove("rollout");
+        }
+        if (other.isChild()) {
+            keys.removeIf(key -> !ApplicationSettings.isForParents(key));
+        } else if (!other.connection().equals(first.connection())) {
+            keys.add("backend-tls, proxy-protocol or hsts");
+        }
+        if (!new HashSet<>(first.routes()).containsAll(other.routes())) {
+            keys.add("domains or paths");
+        }
+        return keys.isEmpty() || !other.answers() || !first.answers()
+                ? Optional.empty()
+                : Optional.of(RegistryProblem.SETTINGS_DIFFER.of(
+                        other.definition().place(),
+                        String.join(", ", keys),
+                        first.definition().place()));
+    }
+}

@@ -1,0 +1,299 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.rollout.RolloutSnapshot;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The result of the {@link Planner}: the proxy's spec, the status, the problems and the changes to the guards. Immutable. */
+public final class Plan {
+
+    /** Heap for an application with its counters and history, for an endpoint, and for a route. Measured and rounded up. */
+    private static final long APPLICATION_BYTES = 7_500;
+
+    private static final long ENDPOINT_BYTES = 10_000;
+    private static final long ROUTE_BYTES = 900;
+
+    private final PlanSettings settings;
+    private final Admission admission;
+    private final SortedMap<String, MergedApplication> applications;
+    private final RouteAssignment routes;
+    private final List<Guard> guardChanges;
+    private final Findings findings;
+    private final Listeners listeners;
+    private final Upstreams upstreams;
+    private final ProxySpec spec;
+    private final List<ApplicationStatus> statuses;
+    private final List<Problem> problems;
+
+    Plan(PlanSettings settings, Planner.Decisions decisions, List<Guard> guardChanges, Instant now) {
+        this.settings = settings;
+        this.admission = decisions.admission();
+        this.applications = decisions.applications();
+        this.routes = decisions.routes();
+        this.guardChanges = List.copyOf(guardChanges);
+        this.findings = decisions.findings();
+        listeners = new Listeners(settings, routes, findings);
+        upstreams = new Upstreams(settings, listeners, findings, now);
+
+        List<UpstreamSpec> specs = new ArrayList<>();
+        for (MergedApplication application : applications.values()) {
+            if (!routes.routesOf(application.name()).isEmpty()) {
+                var logins = new AuthBinding(
+                        settings.policy().forwarding().logins(),
+                        application,
+                        routes.hostsOf(application.name()),
+                        findings);
+                specs.add(logins.bind(upstreams.build(application)));
+            }
+        }
+        spec = listeners.toSpec(specs);
+        statuses = describeApplications();
+        problems = findings.all();
+    }
+
+    /** Returns what the proxy should do. The revision is 0. */
+    public ProxySpec spec() {
+        return spec;
+    }
+
+    /** Returns the guards that this plan sets, changes or ends. The caller must save and replicate them. */
+    public List<Guard> guardChanges() {
+        return guardChanges;
+    }
+
+    /** Returns the problems, sorted by subject and without a date. */
+    public List<Problem> problems() {
+        return problems;
+    }
+
+    /** Returns one line for each problem that concerns the source with the given handle. */
+    public List<String> reportFor(String handle) {
+        return findings.of(handle).stream()
+                .map(problem -> problem.object() + ": " + problem.details())
+                .toList();
+    }
+
+    /** Returns the status of all applications, sorted by name. */
+    public List<ApplicationStatus> applications() {
+        return statuses;
+    }
+
+    /**
+     * Returns the hosts that need a certificate, each with the rights of its source. They can be wildcards, but never
+     * {@code *}.
+     */
+    public Map<String, Claims> certificateHosts() {
+        return listeners.certificateHosts();
+    }
+
+    /** Returns a note that says how to get HTTPS, if the local names of these applications only wait for that step. */
+    public List<String> localHttpsNotes(Set<String> names) {
+        boolean waiting = !settings.material().localRootPublished()
+                && names.stream().anyMatch(name -> !listeners.localHttpsOf(name).isEmpty());
+        return waiting
+                ? List.of("to serve local names over HTTPS as well, run 'scrimp certs ca' on a load balancer")
+                : List.of();
+    }
+
+    /** Returns which versions get requests, for each application that has versions. */
+    public Map<String, RolloutSnapshot> rollouts() {
+        return applications.values().stream()
+                .filter(application -> application.rollout() != RolloutSnapshot.NONE)
+                .collect(Collectors.toMap(MergedApplication::name, MergedApplication::rollout));
+    }
+
+    /** Returns the definition that supplies the settings of each application, by name. */
+    public Map<String, Definition> definitionsInForce() {
+        return applications.values().stream()
+                .collect(Collectors.toMap(
+                        MergedApplication::name,
+                        application -> application.first().definition()));
+    }
+
+    /** Returns the permitted endpoint addresses of the selected definitions, whether or not they are in use. */
+    public Set<InetSocketAddress> addressesOf(Predicate<Definition> selected) {
+        return admission.accepted().stream()
+                .filter(candidate -> selected.test(candidate.definition()))
+                .flatMap(candidate -> candidate.addresses().stream())
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** Maps the handle of each absent member on which an application depends to whether any of its endpoints is in use. */
+    public Map<String, Boolean> neededAbsentMembers() {
+        return members()
+                .filter(member -> member.source().presence() == Source.Presence.ABSENT)
+                .collect(
+                        Collectors.toMap(member -> member.source().handle(), Plan::seemsReachable, Boolean::logicalOr));
+    }
+
+    /** A UDP port cannot be checked, but one behind a tunnel has gone with its backend. */
+    private static boolean seemsReachable(Candidate member) {
+        return member.endpoints().stream()
+                .anyMatch(endpoint ->
+                        member.application().protocol().usesTcp() || !TunnelAddress.is(endpoint.getAddress()));
+    }
+
+    private Stream<Candidate> members() {
+        return applications.values().stream().flatMap(application -> application.members().stream());
+    }
+
+    /** Estimates the heap that a load balancer needs for these applications, in bytes. */
+    public long heapBytes() {
+        long endpoints = admission.accepted().stream()
+                .mapToLong(candidate -> Math.max(1, candidate.addresses().size()))
+                .sum();
+        return applications.size() * APPLICATION_BYTES
+                + endpoints * ENDPOINT_BYTES
+                + routes.served().size() * ROUTE_BYTES;
+    }
+
+    /** Returns the applications to announce to parent load balancers, sorted by name. */
+    public List<ExportedUpstream> served() {
+        var exports = new ExportedUpstreams(settings.policy(), routes, upstreams);
+        return spec.upstreams().stream()
+                .flatMap(upstream ->
+                        application(upstream.name()).map(application -> exports.of(application, upstream)).stream())
+                .toList();
+    }
+
+    /** Returns placeholders for the closed routes, which parent load balancers must not send elsewhere either. */
+    public List<Application> closed() {
+        return new ExportedUpstreams(settings.policy(), routes, upstreams).closed();
+    }
+
+    /** Returns how the lease with the given ID, which defines the named application, is served. */
+    public LeaseStatus lease(String id, String name) {
+        List<String> lines = new ArrayList<>(reportFor(id));
+        Set<String> hosts = Set.of();
+        for (Candidate member :
+                application(name).map(MergedApplication::members).orElse(List.of())) {
+            if (member.source().handle().equals(id)) {
+                AdminState state = stateOf(member);
+                if (state == AdminState.ENABLED) {
+                    hosts = routes.hostsOf(name);
+                } else {
+                    lines.add(0, "an operator has set it to " + state.name().toLowerCase(Locale.ROOT));
+                }
+            }
+        }
+        return new LeaseStatus(id, name, hosts, routes.routesOf(name), lines);
+    }
+
+    AdminState stateOf(Candidate member) {
+        return member.endpoints().isEmpty()
+                ? AdminState.ENABLED
+                : upstreams.state(member, member.endpoints().get(0));
+    }
+
+    Optional<MergedApplication> application(String name) {
+        return Optional.ofNullable(applications.get(name));
+    }
+
+    PlanSettings settings() {
+        return settings;
+    }
+
+    Admission admission() {
+        return admission;
+    }
+
+    RouteAssignment routes() {
+        return routes;
+    }
+
+    Listeners listeners() {
+        return listeners;
+    }
+
+    Findings findings() {
+        return findings;
+    }
+
+    private List<ApplicationStatus> describeApplications() {
+        SortedMap<String, ApplicationStatus> described = new TreeMap<>();
+        for (Admission.Refusal refusal : admission.refused()) {
+            Application refused = refusal.definition().application();
+            if (!refused.isClosed()) {
+                described.put(refused.name(), new ApplicationStatus(refused.name(), null, List.of(), List.of(), null));
+            }
+        }
+        applications.forEach((name, application) -> described.put(name, describe(application)));
+        return List.copyOf(described.values());
+    }
+
+    private ApplicationStatus describe(MergedApplication application) {
+        List<EndpointStatus> endpoints = new ArrayList<>();
+        for (Candidate member : application.members()) {
+            if (member.onlyResponds()) {
+                endpoints.add(describe(member, null));
+            }
+            member.endpoints().forEach(address -> endpoints.add(describe(member, address)));
+        }
+        endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));
+        Candidate first = application.first();
+        return new ApplicationStatus(
+                first.name(),
+                first.application().protocol().label(),
+                routes.routesOf(first.name()),
+                endpoints,
+                endpoints.isEmpty() ? first.source().forgottenAt() : null,
+                0,
+                application.rollout().status());
+    }
+
+    /** @param address null if a filter responds in place of an endpoint */
+    private EndpointStatus describe(Candidate member, @Nullable InetSocketAddress address) {
+        Source source = member.source();
+        String machine = source.kind() == Source.Kind.MEMBER && address != null ? source.machine() : "";
+        var origin = new EndpointStatus.Origin(
+                machine, "", member.application().options().definedIn());
+        if (address == null) {
+            return new EndpointStatus(
+                    source.handle(),
+                    EndpointStatus.RESPONDS,
+                    member.application().weight(),
+                    null,
+                    false,
+                    0,
+                    Map.of(),
+                    "",
+                    origin,
+                    null);
+        }
+        String version = member.version().text();
+        String name = Upstreams.endpointName(member);
+        return new EndpointStatus(
+                source.handle(),
+                AddressText.of(address),
+                upstreams.weight(member, address),
+                version.isEmpty() ? null : version,
+                source.presence() == Source.Presence.SUSPECTED || source.presence() == Source.Presence.LEAVING,
+                0,
+                Map.of(),
+                name.equals(Integer.toString(address.getPort())) ? "" : name,
+                origin,
+                address);
+    }
+}

@@ -1,0 +1,19 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.certificates.TlsMaterial;
+import java.net.InetSocketAddress;
+import java.util.Set;
+
+/**
+ * What the planner has to know about this load balancer.
+ *
+ * @param ownCluster the names of this cluster's load balancers, as in {@link
+ *     io.scrimplb.app.model.application.Branch#path}
+ * @param unreachable the endpoints of absent members that did not accept a connection
+ */
+public record PlanSettings(
+        RegistryPolicy policy,
+        EndpointAddressRules addresses,
+        TlsMaterial material,
+        Set<String> ownCluster,
+        Set<InetSocketAddress> unreachable) {}

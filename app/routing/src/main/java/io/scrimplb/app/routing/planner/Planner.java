@@ -1,0 +1,134 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.rollout.RolloutInput;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Decides what a load balancer serves. The package description lists the steps. */
+public final class Planner {
+
+    /** Maximum number of times that the rules are applied for one plan. A change to a guard usually takes two. */
+    private static final int MAX_ROUNDS = 4;
+
+    /** The outcome of the rules, before it is translated for the proxy. */
+    record Decisions(
+            Admission admission,
+            SortedMap<String, MergedApplication> applications,
+            RouteAssignment routes,
+            List<Guard> guardChanges,
+            Findings findings) {}
+
+    private Planner() {}
+
+    /**
+     * Computes a plan from scratch. This is a pure function: it performs no I/O, changes none of its arguments, and
+     * gives the same result for any order of the definitions. Any thread may call it, and a dry run is a second call.
+     *
+     * @param definitions all present and absent definitions, with valid syntax
+     * @param versions the state of the rollouts
+     * @param storedGuards the guards, including those that have ended
+     * @param now the wall-clock time, which ends maintenance periods and stamps new guards
+     */
+    public static Plan plan(
+            Collection<Definition> definitions,
+            PlanSettings settings,
+            RolloutInput versions,
+            Collection<Guard> storedGuards,
+            Instant now) {
+        SortedMap<Route, Guard> guards = new TreeMap<>(Route.ORDER);
+        storedGuards.forEach(guard -> guards.put(guard.route(), guard));
+        SortedMap<Route, Guard> changes = new TreeMap<>(Route.ORDER);
+        // A changed guard can admit or hold back other definitions. The plan must be the one that a load balancer
+        // computes from the changed guards.
+        for (int round = 1; ; round++) {
+            Decisions decisions = decide(definitions, settings, versions, guards.values(), now);
+            decisions.guardChanges().forEach(guard -> changes.put(guard.route(), guard));
+            if (decisions.guardChanges().isEmpty() || round == MAX_ROUNDS) {
+                return new Plan(settings, decisions, List.copyOf(changes.values()), now);
+            }
+            guards.putAll(changes);
+        }
+    }
+
+    private static Decisions decide(
+            Collection<Definition> definitions,
+            PlanSettings settings,
+            RolloutInput versions,
+            Collection<Guard> storedGuards,
+            Instant now) {
+        var findings = new Findings();
+        var admission = new Admission(settings, findings);
+        definitions.forEach(admission::judge);
+
+        var guards = new Guards(storedGuards, settings.policy());
+        guards.liftForOverrides();
+        List<Admission.Refusal> refusals = new ArrayList<>(admission.refused());
+        Map<String, List<Candidate>> byName = new HashMap<>();
+        for (Candidate candidate :
+                admission.accepted().stream().sorted(Candidate.ORDER).toList()) {
+            if (guards.reserve(candidate)) {
+                guards.liftFor(candidate);
+                byName.computeIfAbsent(candidate.name(), name -> new ArrayList<>())
+                        .add(candidate);
+            } else {
+                findings.add(candidate.definition(), RegistryProblem.TOO_MANY_GUARDS.of(Guards.limitFor(candidate)));
+                refusals.add(new Admission.Refusal(candidate.definition(), candidate.routes()));
+            }
+        }
+        refusals.sort(Comparator.comparing(
+                refusal -> refusal.definition().application().name()));
+
+        SortedMap<String, MergedApplication> applications = new TreeMap<>();
+        byName.forEach((name, candidates) -> applications.put(
+                name,
+                MergedApplication.of(
+                        withoutHeldBack(
+                                candidates, guards, settings.policy().claims().tls(), findings),
+                        versions,
+                        findings)));
+
+        var routes = new RouteAssignment(settings.policy(), guards, findings);
+        routes.assign(applications.values());
+        routes.close(refusals);
+        return new Decisions(admission, applications, routes, guards.changes(now), findings);
+    }
+
+    /**
+     * Leaves out the definitions that a guard holds back, if the application has others. An outdated replica or version
+     * thus cannot come first and close the site.
+     */
+    private static List<Candidate> withoutHeldBack(
+            List<Candidate> named, Guards guards, ListenerTlsPolicy tls, Findings findings) {
+        Map<Candidate, Problem> heldBack = new IdentityHashMap<>(named.size());
+        for (Candidate candidate : named) {
+            for (Route route : candidate.routes()) {
+                guards.obstacle(candidate, route)
+                        .ifPresent(name -> heldBack.putIfAbsent(
+                                candidate,
+                                RegistryProblem.PROTECTION_DIFFERS.of(
+                                        candidate.definition().place(), tls.url(route), name)));
+            }
+        }
+        if (heldBack.size() == named.size()) {
+            return named;
+        }
+        heldBack.forEach((candidate, problem) -> {
+            if (!candidate.isDormant() && !candidate.source().isAbsent()) {
+                findings.add(candidate.definition(), problem);
+            }
+        });
+        return named.stream()
+                .filter(candidate -> !heldBack.containsKey(candidate))
+                .toList();
+    }
+}

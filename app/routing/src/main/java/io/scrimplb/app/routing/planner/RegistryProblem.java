@@ -1,0 +1,337 @@
+package io.scrimplb.app.routing.planner;
+
+import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.warning;
+
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ProblemCode;
+import io.scrimplb.app.model.problem.Subject;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The problems that the {@link Planner} finds. Most of them explain why an application is not served as it was
+ * announced.
+ */
+public enum RegistryProblem implements ProblemCode {
+    // Problems with an endpoint's address. The first two codes say that an endpoint was left out because of its
+    // address. The codes after them say what is wrong with the address.
+    ADDRESS_REFUSED(
+            leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
+    ENDPOINT_ADDRESS_REFUSED(leftOut(
+            "The endpoint on {source} is left out.",
+            "Use an address that this load balancer can reach, or set 'tunnel' to 'on' for that backend.")),
+    ADDRESS_NOT_NUMERIC(leftOut("The announced address is not an IP address.", "")),
+    ADDRESS_PORT_INVALID(leftOut("The announced port {port} does not exist.", "")),
+    ADDRESS_LINK_LOCAL(leftOut("The address {address} is link-local.", "")),
+    ADDRESS_NOT_UNICAST(leftOut("{address} is not the address of a host.", "")),
+    ADDRESS_OF_METADATA_SERVICE(leftOut(
+            "The address {address} belongs to a cloud metadata service, which hands out"
+                    + " credentials and must not be exposed to clients.",
+            "")),
+    ADDRESS_OF_OTHER_TUNNEL(leftOut("The address {address} is reserved for the tunnel of another backend.", "")),
+    ADDRESS_IN_CONTAINER_NETWORK(leftOut(
+            "The address {address} is in a container network that this load balancer is not connected to.", "")),
+    ADDRESS_OF_THIS_HOST(
+            leftOut("The address {address} leads to this load balancer's own host, not to the backend.", "")),
+    ADDRESS_NEEDS_TUNNEL(leftOut(
+            "The address {address} leads to this load balancer's own host, not to the backend.",
+            "To reach a backend's loopback address, set 'tunnel' to 'auto' on that backend.")),
+    ADDRESS_NOT_PROVEN(leftOut(
+            "The backend announces {address} but connects from {origin}. Its join token allows"
+                    + " only the address that it connects from and any addresses listed in the token.",
+            "If the announced address is right, join with a token created with --addresses {address}.")),
+    ADDRESS_OF_OTHER_BALANCER(leftOut(
+            "The address {address} belongs to another load balancer, and the backend's join token does not list"
+                    + " that address.",
+            "If the announced address is right, join with a token created with --addresses {address}.")),
+    ADDRESS_OF_INTERNAL_PORT(leftOut(
+            "Port {port} of {address} is used internally by this load balancer (as the admin address,"
+                    + " as the cluster port, or to serve a directory or socket).",
+            "")),
+
+    // Errors in an application's definition.
+    STATIC_ADDRESS_UNRESOLVED(leftOut(
+            "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
+            "Correct the address, or check the name server.")),
+    APPLICATION_PORT_MISSING(leftOut(
+            "The definition from {source} needs either 'application-port' or a filter that responds to all requests.",
+            "Add one of the two.")),
+    ENDPOINT_IS_LISTENER(leftOut(
+            "The endpoint on {source} is left out, because it uses port {port} of this host, where the load"
+                    + " balancer itself is listening.",
+            "Give the application another port.")),
+    REWRITE_HOST_NOT_ALLOWED(leftOut(
+            "{source} is not allowed to rewrite the host to {host}, so its endpoint is left out.",
+            "Rewrite the host to a domain that the backend's join token allows. To rewrite it to"
+                    + " localhost, set \"tunnel\": \"on\" on the backend.")),
+    ANNOUNCEMENT_INVALID(warning(
+            "backend",
+            "A definition on {name} is refused",
+            "Part of the announcement is refused: {reason}.",
+            "Correct the definition on that machine.")),
+    LIST_FILE_NOT_ALLOWED(leftOut(
+            "{source} has a restricted join token and may not name a file in 'allow' or 'deny', so its endpoint is left out.",
+            "List the networks in the filter itself, or set the filter in the load balancer's configuration file.")),
+    BACKEND_CA_INVALID(leftOut(
+            "The endpoint on {source} is left out, because the CA in 'backend-tls' {error}.",
+            "Correct the CA file on that machine.")),
+    FILTERS_INVALID(leftOut(
+            "The definition from {source} is refused, because this load balancer cannot read all of the filters"
+                    + " that apply to it.",
+            "Correct the filters in the shared configuration, or upgrade this load balancer.")),
+    RESERVED_FOR_LOGIN(notRouted(
+            "{source} is limited to certain domains or ports, and so cannot use {claim}, which belongs to the"
+                    + " login {login}.",
+            "Run the login service on a machine whose invitation has no limits.")),
+    HSTS_SUBDOMAINS_NOT_ALLOWED(ignored(
+            "{source} sets hsts.include-subdomains but is not allowed to serve all the subdomains"
+                    + " that this would affect, so the HSTS header is sent without includeSubDomains.",
+            "Remove include-subdomains.")),
+    PATH_IS_PATTERN(leftOut(
+            "{source} claims the pattern {pattern}, but paths are plain prefixes. Its endpoint is left out.",
+            "Use \"{prefix}\" instead.")),
+    PATH_RESERVED_FOR_ACME(notRouted(
+            "{source} claims {path}, which is reserved because certificate authorities use it to"
+                    + " validate domains.",
+            "Remove the path, or define it under 'static-backends' on the load balancer.")),
+    DOMAINS_MISSING(leftOut(
+            "{source} offers the application with protocol 'tls' but without domains, so the load"
+                    + " balancer cannot tell which connections to send to the application.",
+            "Add the application's domains, or set its protocol to 'tcp'.")),
+    DOMAINS_NOT_ALLOWED(notRouted(
+            "{source} claims {domains}, which is not in allowed-domains of this load balancer.",
+            "Extend allowed-domains on each load balancer, or use another domain.")),
+    DOMAINS_NOT_IN_TOKEN(notRouted(
+            "{source} claims {domains}, which its join token does not allow. The token covers {allowed}.",
+            "Use another domain or another token.")),
+    LISTEN_PORT_NOT_ALLOWED(notRouted(
+            "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
+            "Add the port to allowed-listen-ports and run 'scrimp reload' on each load balancer, or choose"
+                    + " another listen-port.")),
+    LISTEN_PORT_NOT_IN_TOKEN(notRouted(
+            "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",
+            "Use another listen-port or another token.")),
+    LISTEN_PORT_REDIRECTS(
+            notRouted("The requested port {port} only redirects to https, so it cannot serve the application.", "")),
+    WHOLE_PORT_NOT_IN_TOKEN(notRouted(
+            "{source} offers the application as {protocol}, which needs exclusive use of port"
+                    + " {port}. Its join token allows only {domains}, not a whole port.",
+            "Use a token with --ports {port}.")),
+    WHOLE_PORT_IS_SHARED(notRouted(
+            "{source} offers the application as {protocol}, which needs exclusive use of port"
+                    + " {port}. That port is shared by all domains, and the backend's join token allows"
+                    + " only {domains}.",
+            "Use a port other than 80 and 443.")),
+    TREE_LOOP(leftOut(
+            "{source} is left out, because requests would travel between load balancers in a loop"
+                    + " ({path} > here).",
+            "Remove the 'parents' setting from one of these load balancers.")),
+
+    // Conflicts between backends that announce the same application.
+    PROTOCOLS_DIFFER(notMerged("another protocol", "the same protocol")),
+    ROUTES_DIFFER(notMerged("none of its routes", "the same domains, paths and port")),
+    ROUTES_NOT_IN_TOKEN(
+            notMerged("an invitation that does not allow all of its routes", "an invitation that allows them")),
+    LEVELS_DIFFER(
+            notMerged("another level in the tree, so that filters would run twice or not at all", "the same level")),
+    SETTINGS_DIFFER(warning(
+            Subject.APPLICATION,
+            "A setting of {name} is not applied",
+            "{source} sets {settings} differently from {other}. All endpoints of an application"
+                    + " share these settings, so the values from {other} are used.",
+            "Use the same settings everywhere.")),
+    FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
+    NO_VERSION_MAY_SERVE(error(
+            Subject.APPLICATION,
+            "{name} has no usable version",
+            "No version is allowed to receive requests, so clients get 503: {state}.",
+            "Start a version that is allowed to receive requests, or promote one.")),
+
+    // Guards, and routes that are closed.
+    PROTECTION_DIFFERS(leftOut(
+            "{source} is left out, because it lacks the access filters with which {url} was served for {holder}.",
+            "Give it the same filters. Or stop the protected definition, and then run 'scrimp remove {url}'.")),
+    TOO_MANY_GUARDS(notRouted(
+            "The definition is refused, because the load balancer already guards {limit} protected routes.",
+            "Run 'scrimp remove' for applications that are gone.")),
+    CLOSED_APPLICATION_GONE(closed(
+            "it was served with access filters",
+            "Define the application again, or run 'scrimp remove {url}' to open the route.")),
+    CLOSED_DEFINITION_INVALID(closed(
+            "its definition is refused or is waiting for confirmation", "Correct, confirm or delete the definition.")),
+    PORT_OPEN_TO_ALL(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, and the application on {source} sees every connection as"
+                    + " coming from localhost. This is unsafe if the application trusts local connections.",
+            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
+                    + " port is meant to be public.")),
+    UDP_PORT_MAY_AMPLIFY(warning(
+            Subject.APPLICATION,
+            "{name} is open to everyone",
+            "Port {port} is open to all clients, so attackers can forge the sender address and flood"
+                    + " other hosts with the application's responses.",
+            "Restrict access with the 'allow' filter. Set 'allow' to [\"0.0.0.0/0\", \"::/0\"] if the"
+                    + " port is meant to be public.")),
+    AUTH_LOGIN_UNUSABLE(
+            lockedOut("The 'auth' filter {error}, so clients of {domains} get 503.", "To fix this, {remedy}.")),
+    AUTH_NEEDS_HTTP(lockedOut(
+            "The 'auth' filter needs HTTP, but this application uses another protocol. Clients"
+                    + " cannot be asked to log in, so their connections are closed.",
+            "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
+    AUTH_CONDITION_READS_SECRET(lockedOut(
+            "A condition tests cookies or passwords that a limited backend is not allowed to"
+                    + " read, so clients get 503.",
+            "Remove the condition on Cookie or Authorization.")),
+    PLAIN_HTTP_ON_OTHER_PORT(ignored(
+            "The setting plain-http has no effect, because the application is not served at port {port}.",
+            "Remove its listen-port.")),
+    PLAIN_HTTP_WITHOUT_REDIRECT(ignored(
+            "The setting plain-http has no effect, because no port redirects to https.",
+            "Set https-redirect-port on the load balancer.")),
+    PLAIN_HTTP_NOT_IN_TOKEN(ignored(
+            "The setting plain-http needs port {port}, which the join token does not allow, so clients are"
+                    + " redirected to https.",
+            "Use a token that allows this port.")),
+
+    // Reasons why a requested route is not granted; see Obstacle.
+    ROUTE_TAKEN(lostClaim(
+            "application {holder} takes precedence there.",
+            "Give one of the two applications another domain, path or port.")),
+    ROUTE_PROTECTED(lostClaim(
+            "it lacks the access filters with which that route was served for {holder}.",
+            "Give it a password or an allow list. If the protected definition is gone, you can open the route"
+                    + " with 'scrimp remove {url}'.")),
+    ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
+    ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
+    HOST_PASSED_THROUGH(lostClaim(
+            "application {holder} uses that host for TLS passthrough.", "Use another domain or listen-port.")),
+    HOST_SERVED_BY_HTTP(
+            lostClaim("application {holder} already uses that host for HTTP.", "Use another domain or listen-port.")),
+    PORT_TAKEN(lostClaim("port {port} is used by application {holder} for {protocol}.", "Use another listen-port.")),
+    PORT_RESERVED_FOR_HTTP(lostClaim("port {port} is reserved for HTTP.", "Give the application its own listen-port.")),
+    PORT_RESERVED_FOR_DNS(lostClaim(
+            "the name server of this load balancer uses that port (dns.address).", "Use another listen-port.")),
+    PORT_RESERVED_FOR_HTTP3(lostClaim(
+            "HTTP/3 uses the UDP port of each https listener.", "Use another listen-port, or turn off http3.")),
+
+    // Reasons why 'scrimp add' refuses an application.
+    ADD_NAME_TAKEN(notAdded(
+            "There is another application named {name}.",
+            "Choose another name. To add an endpoint to the existing application instead, use the"
+                    + " same domains and paths.")),
+    ADD_ROUTE_TAKEN(notAdded(
+            "The application {holder} already serves {route}.",
+            "Choose another domain or path, or remove that application.")),
+    ADD_SAME_PORT(notAdded(
+            "The application and the load balancer cannot both use port {port} on the same machine.",
+            "Change one of the two ports.")),
+    ADD_PORT_NOT_OPEN(notAdded("The load balancer cannot open port {port}.", "Choose another port with @PORT.")),
+
+    // Problems with members and listeners.
+    BACKEND_MISSING(warning(
+                    "backend",
+                    "Scrimp on {name} is gone",
+                    "The Scrimp process left the cluster unexpectedly. The applications on its"
+                            + " machine keep receiving requests as long as they respond.",
+                    "Start Scrimp on that machine again.")
+            .withCondition(Problem.AWAY)),
+    BACKEND_UNREACHABLE(warning(
+                    "backend",
+                    "Scrimp on {name} is gone",
+                    "The Scrimp process left the cluster unexpectedly, and its applications cannot be reached.",
+                    "Check that the machine is running, and start Scrimp there.")
+            .withCondition(Problem.AWAY)),
+    CERTIFICATE_NOT_READY(error(
+                    "listener",
+                    "There is no certificate for HTTPS yet",
+                    "No certificate can be used yet, so clients get a self-signed one.",
+                    "Check the certificates in the status.")
+            .withCondition(Problem.SELF_SIGNED)),
+    CERTIFICATE_NOT_CONFIGURED(error(
+                    "listener",
+                    "There is no certificate for HTTPS yet",
+                    "No certificate is configured, so clients get a self-signed one.",
+                    "Set tls-chain-location and tls-key-location, turn on 'acme', or add the port to plain-ports.")
+            .withCondition(Problem.SELF_SIGNED)),
+    HTTP3_NEEDS_HTTPS(warning(
+            "http3", "HTTP/3 is not available on {machine}", "HTTP/3 is not served, because it needs HTTPS.", "")),
+    CONSOLE_NEEDS_HTTPS(warning(
+            "console",
+            "The console is not available on {machine}",
+            "The console needs HTTPS, so it is not served at {domain}.",
+            "")),
+    HTTPS_NOT_CONFIGURED(warning(
+            "listener",
+            "HTTPS is off",
+            "No certificates are configured.",
+            "Turn on 'acme', or list certificate files under 'certificates'.")),
+    HTTPS_PORT_IS_PLAIN(
+            warning("listener", "HTTPS is off", "Port {port} is served in clear text.", "Remove it from plain-ports."));
+
+    /**
+     * The reason why an application is denied a route. All routes that are denied for the same reason are reported as
+     * one problem.
+     *
+     * @param details the arguments for the problem's message template, not including the list of routes
+     */
+    record Obstacle(RegistryProblem code, List<Object> details) {
+        Problem toProblem(List<Route> routes) {
+            return code.of(Stream.concat(Stream.of(Findings.listed(routes)), details.stream())
+                    .toArray());
+        }
+    }
+
+    private final Definition definition;
+
+    RegistryProblem(Definition definition) {
+        this.definition = definition;
+    }
+
+    @Override
+    public Definition definition() {
+        return definition;
+    }
+
+    Obstacle obstacle(Object... details) {
+        return new Obstacle(this, List.of(details));
+    }
+
+    private static Definition lostClaim(String reason, String hint) {
+        return notRouted("The application claims {routes}, but " + reason, hint);
+    }
+
+    private static Definition leftOut(String message, String hint) {
+        return error(Subject.APPLICATION, "An endpoint of {name} is not used", message, hint);
+    }
+
+    private static Definition notRouted(String message, String hint) {
+        return error(Subject.APPLICATION, "A route of {name} is not served", message, hint);
+    }
+
+    private static Definition ignored(String message, String hint) {
+        return error(Subject.APPLICATION, "A setting of {name} is not applied", message, hint);
+    }
+
+    private static Definition lockedOut(String message, String hint) {
+        return error(Subject.APPLICATION, "Clients cannot log in to {name}", message, hint);
+    }
+
+    private static Definition notAdded(String message, String hint) {
+        return error(Subject.APPLICATION, "{name} cannot be added", message, hint);
+    }
+
+    private static Definition notMerged(String difference, String remedy) {
+        return leftOut(
+                "{source} is left out, because it has the same name as {other}, but " + difference + ".",
+                "Use another name, or " + remedy + ".");
+    }
+
+    private static Definition closed(String reason, String hint) {
+        String message = "{url} answers 503 instead of reaching {other}, because " + reason + ".";
+        return warning(Subject.APPLICATION, "{name} stays closed", message, hint)
+                .withCondition(Problem.CLOSED);
+    }
+}

@@ -1,0 +1,303 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
+import io.scrimplb.membership.Claims;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Gives each route to the first application that asks for it, and closes the routes that must not fall through. */
+final class RouteAssignment {
+
+    private record Site(int port, String host) {}
+
+    private final RegistryPolicy policy;
+    private final ListenerTlsPolicy tls;
+    private final Guards guards;
+    private final Findings findings;
+
+    private final Map<Route, MergedApplication> served = new HashMap<>();
+    private final Map<String, List<Route>> byApplication = new HashMap<>();
+
+    /** The routes that answer 503, each with the name of the application that they are closed for. */
+    private final SortedMap<Route, String> closed = new TreeMap<>(Route.ORDER);
+
+    /** The routes that a guard keeps from an application, each with the source of that application. */
+    private final Map<Route, Source> heldBack = new HashMap<>();
+
+    // The first route of a port, or of a host on a port, decides its protocol.
+    private final Map<ListenPort, Route> firstOnPort = new HashMap<>();
+    private final Map<Site, Route> firstOnSite = new HashMap<>();
+
+    RouteAssignment(RegistryPolicy policy, Guards guards, Findings findings) {
+        this.policy = policy;
+        this.tls = policy.claims().tls();
+        this.guards = guards;
+        this.findings = findings;
+    }
+
+    void assign(Collection<MergedApplication> applications) {
+        List<MergedApplication> ordered = new ArrayList<>(applications);
+        ordered.sort(
+                Comparator.comparingInt(this::turnOfProtocol).thenComparing(MergedApplication::first, Candidate.ORDER));
+        Set<String> absent = ordered.stream()
+                .filter(application -> application.first().source().isAbsent()
+                        || application.first().isDormant())
+                .map(MergedApplication::name)
+                .collect(Collectors.toSet());
+        for (MergedApplication application : ordered) {
+            Candidate first = application.first();
+            List<Route> won = new ArrayList<>();
+            Map<Obstacle, List<Route>> lost = new LinkedHashMap<>();
+            for (Route route : first.routes()) {
+                Optional<Obstacle> obstacle = reservation(route)
+                        .or(() -> rival(route))
+                        .or(() -> login(application, route))
+                        .or(() -> guard(first, route));
+                if (obstacle.isPresent()) {
+                    lost.computeIfAbsent(obstacle.get(), key -> new ArrayList<>())
+                            .add(route);
+                } else {
+                    won.add(route);
+                    served.put(route, application);
+                    occupy(route);
+                    guards.recordServed(route, application, absent);
+                }
+            }
+            won.sort(Route.ORDER);
+            byApplication.put(application.name(), List.copyOf(won));
+            if (!first.isDormant()) {
+                lost.forEach((obstacle, routes) -> findings.add(application, obstacle.toProblem(routes)));
+            }
+        }
+    }
+
+    /** Protocols that can share a port come before those that cannot. UDP is last, because HTTP/3 may need its port. */
+    private int turnOfProtocol(MergedApplication application) {
+        Route route = application.first().routes().get(0);
+        return switch (route.kind()) {
+            case HTTP -> 0;
+            case PASSTHROUGH -> tls.terminates(route.port()) ? 0 : 1;
+            case TCP -> 2;
+            case UDP -> 3;
+        };
+    }
+
+    private void occupy(Route route) {
+        firstOnPort.putIfAbsent(ListenPort.of(route), route);
+        firstOnSite.putIfAbsent(new Site(route.port(), route.host()), route);
+    }
+
+    /** Returns why the load balancer needs a route for itself. */
+    private Optional<Obstacle> reservation(Route route) {
+        if (policy.claims().consoleDomain().filter(route.host()::equals).isPresent()) {
+            return Optional.of(RegistryProblem.ROUTE_OF_CONSOLE.obstacle());
+        }
+        if (policy.forwarding()
+                .nameServer()
+                .filter(server -> occupies(server, route.port()))
+                .isPresent()) {
+            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_DNS.obstacle());
+        }
+        if (policy.claims().isHttpOnly(ListenPort.of(route)) && !canShare(route, Route.Kind.HTTP)) {
+            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP.obstacle(route.port()));
+        }
+        if (route.kind() == Route.Kind.UDP && tls.http3() && speaksTls(route.port())) {
+            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP3.obstacle());
+        }
+        return Optional.empty();
+    }
+
+    private boolean occupies(InetSocketAddress server, int port) {
+        InetAddress own = policy.forwarding().listenAddress();
+        InetAddress other = server.getAddress();
+        return server.getPort() == port && (own.isAnyLocalAddress() || other.isAnyLocalAddress() || own.equals(other));
+    }
+
+    /** Returns which earlier application has the route, or uses its port or host for another protocol. */
+    private Optional<Obstacle> rival(Route route) {
+        Route onPort = firstOnPort.get(ListenPort.of(route));
+        if (onPort != null && !canShare(route, onPort.kind())) {
+            String protocol = onPort.kind() == Route.Kind.PASSTHROUGH
+                    ? "TLS"
+                    : onPort.kind().name();
+            return Optional.of(RegistryProblem.PORT_TAKEN.obstacle(ListenPort.of(route), holder(onPort), protocol));
+        }
+        Route onSite = firstOnSite.get(new Site(route.port(), route.host()));
+        if (onSite != null && onSite.kind() != route.kind() && !route.kind().takesWholePort()) {
+            RegistryProblem code = onSite.kind() == Route.Kind.HTTP
+                    ? RegistryProblem.HOST_SERVED_BY_HTTP
+                    : RegistryProblem.HOST_PASSED_THROUGH;
+            return Optional.of(code.obstacle(holder(onSite)));
+        }
+        return served.containsKey(route)
+                ? Optional.of(RegistryProblem.ROUTE_TAKEN.obstacle(holder(route)))
+                : Optional.empty();
+    }
+
+    private boolean canShare(Route route, Route.Kind other) {
+        return !route.kind().takesWholePort()
+                && !other.takesWholePort()
+                && (route.kind() == other || tls.terminates(route.port()));
+    }
+
+    private String holder(Route route) {
+        MergedApplication application = served.get(route);
+        return application != null ? application.name() : Objects.requireNonNull(closed.get(route));
+    }
+
+    /** Keeps a limited credential from the paths below a login service's route, such as {@code /oauth2/callback}. */
+    private Optional<Obstacle> login(MergedApplication application, Route route) {
+        if (!application.isLimited()) {
+            return Optional.empty();
+        }
+        return fallback(route)
+                .map(MergedApplication::name)
+                .filter(name -> policy.forwarding().logins().stream().anyMatch(login -> login.isServedBy(name)))
+                .map(RegistryProblem.ROUTE_OF_LOGIN::obstacle);
+    }
+
+    private Optional<Obstacle> guard(Candidate candidate, Route route) {
+        Optional<String> guardedFor = guards.obstacle(candidate, route);
+        guardedFor.ifPresent(name -> heldBack.putIfAbsent(route, candidate.source()));
+        return guardedFor.map(name -> RegistryProblem.ROUTE_PROTECTED.obstacle(name, tls.url(route)));
+    }
+
+    /** Closes the routes of refused definitions and of guards, unless they are served. Call this after {@link #assign}. */
+    void close(List<Admission.Refusal> refusals) {
+        for (Admission.Refusal refusal : refusals) {
+            refusal.routes()
+                    .forEach(route ->
+                            close(route, refusal.definition().application().name()));
+        }
+        Set<Route> invalid = Set.copyOf(closed.keySet());
+
+        Map<Route, String> guarded = guards.routes();
+        guarded.keySet().removeAll(served.keySet());
+        for (Route route : guarded.keySet().stream().sorted(Route.ORDER).toList()) {
+            boolean wanted = heldBack.containsKey(route) || invalid.contains(route);
+            boolean covered = !wanted
+                    && fallback(route)
+                            .filter(covering -> guards.passToCovering(route, covering.first()))
+                            .isPresent();
+            // A guard alone opens no port.
+            if (!covered && (wanted || isOpen(ListenPort.of(route)))) {
+                close(route, Objects.requireNonNull(guarded.get(route)));
+            }
+        }
+
+        closed.forEach((route, name) -> {
+            RegistryProblem code = invalid.contains(route)
+                    ? RegistryProblem.CLOSED_DEFINITION_INVALID
+                    : RegistryProblem.CLOSED_APPLICATION_GONE;
+            if (!heldBack.containsKey(route)) {
+                fallback(route).ifPresent(other -> findings.add(code.about(name, tls.url(route), other.name())));
+            }
+        });
+        closeLoginHosts();
+    }
+
+    /** Keeps the wildcards of limited credentials from receiving the requests of a login service. */
+    private void closeLoginHosts() {
+        for (LoginConfig login : policy.forwarding().logins()) {
+            served.forEach((route, application) -> {
+                if (route.host().startsWith("*") && application.isLimited()) {
+                    login.hosts().stream()
+                            .filter(host -> Claims.covers(route.host(), host))
+                            .forEach(host -> close(new Route(route.kind(), route.port(), host, "/"), login.name()));
+                }
+            });
+        }
+    }
+
+    private void close(Route route, String name) {
+        if (!route.kind().takesWholePort()
+                && reservation(route).isEmpty()
+                && rival(route).isEmpty()) {
+            closed.putIfAbsent(route, name);
+            occupy(route);
+        }
+    }
+
+    /** Returns the application to which the proxy would send the traffic of a route that nobody has. */
+    private Optional<MergedApplication> fallback(Route route) {
+        for (String host : covering(route.host())) {
+            for (String path : prefixes(route.path())) {
+                MergedApplication application = served.get(new Route(route.kind(), route.port(), host, path));
+                if (application != null) {
+                    return Optional.of(application);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the path followed by its shorter prefixes, ending with {@code /}. */
+    private static List<String> prefixes(String path) {
+        List<String> prefixes = new ArrayList<>();
+        for (int end = path.length(); end > 1; end = path.lastIndexOf('/', end - 1)) {
+            prefixes.add(path.substring(0, end));
+        }
+        prefixes.add("/");
+        return prefixes;
+    }
+
+    /** Returns the host followed by all wildcards that cover it, ending with {@code *}. */
+    static Set<String> covering(String host) {
+        Set<String> hosts = new LinkedHashSet<>();
+        hosts.add(host);
+        for (int dot = host.indexOf('.'); dot >= 0; dot = host.indexOf('.', dot + 1)) {
+            hosts.add("*" + host.substring(dot));
+        }
+        hosts.add(Claims.ANY_DOMAIN);
+        return hosts;
+    }
+
+    private boolean isOpen(ListenPort port) {
+        return firstOnPort.containsKey(port) || policy.claims().isHttpOnly(port);
+    }
+
+    /** Returns whether a TCP port is open for HTTPS or TLS passthrough. */
+    boolean speaksTls(int port) {
+        Route first = firstOnPort.get(ListenPort.tcp(port));
+        Route.Kind kind = first == null ? Route.Kind.HTTP : first.kind();
+        return kind == Route.Kind.PASSTHROUGH
+                || (kind == Route.Kind.HTTP && isOpen(ListenPort.tcp(port)) && tls.terminates(port));
+    }
+
+    Map<Route, MergedApplication> served() {
+        return served;
+    }
+
+    SortedMap<Route, String> closed() {
+        return closed;
+    }
+
+    Map<Route, Source> heldBack() {
+        return heldBack;
+    }
+
+    /** Returns the routes that an application has won, sorted. */
+    List<Route> routesOf(String application) {
+        return byApplication.getOrDefault(application, List.of());
+    }
+
+    Set<String> hostsOf(String application) {
+        return routesOf(application).stream().map(Route::host).collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,319 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Branch;
+import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.PlainHttp;
+import io.scrimplb.app.model.application.Route;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.HstsSpec;
+import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
+import io.scrimplb.proxy.spec.PathPrefix;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Turns an application into the proxy's upstream: its endpoints, filters and health checks. */
+final class Upstreams {
+
+    /** The highest weight that the proxy accepts. */
+    private static final int MAX_WEIGHT = 1_000;
+
+    private static final Comparator<EndpointSpec> ENDPOINT_ORDER = Comparator.comparing(EndpointSpec::member)
+            .thenComparing(endpoint -> endpoint.address().toString());
+
+    /** The check that an application gets with {@code "health": {}}, which only opens a connection. */
+    private static final Optional<HealthCheckSpec> CONNECT = ApplicationSettings.connectionCheck();
+
+    /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which can amplify attacks (CISA TA14-017A). */
+    private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
+
+    private final RegistryPolicy policy;
+    private final EndpointAddressRules addresses;
+    private final Listeners listeners;
+    private final Findings findings;
+    private final Instant now;
+
+    Upstreams(PlanSettings settings, Listeners listeners, Findings findings, Instant now) {
+        this.policy = settings.policy();
+        this.addresses = settings.addresses();
+        this.listeners = listeners;
+        this.findings = findings;
+        this.now = now;
+    }
+
+    UpstreamSpec build(MergedApplication application) {
+        Candidate first = application.first();
+        ApplicationProtocol protocol = first.application().protocol();
+        Optional<MaintenanceSpec> maintenance =
+                policy.shared().application(first.name()).maintenance(now);
+        ConnectionTerms connection = connection(first);
+        List<FilterSpec> filters = filters(first, maintenance);
+        connection.hsts().ifPresent(filters::add);
+        if (protocol.takesWholePort() && filters.stream().noneMatch(AllowSpec.class::isInstance)) {
+            application.members().forEach(this::reportOpenPort);
+        }
+
+        HealthSpec health = first.settings().health();
+        // No backend process watches the server of a lease, so only a check can notice that it has failed.
+        if (health.check().isEmpty()
+                && application.members().stream()
+                        .anyMatch(member -> member.source().kind() == Source.Kind.LEASE)) {
+            health = health.with(CONNECT);
+        }
+        List<String> hosts = first.hosts();
+        int port = first.routes().get(0).port();
+        health = health(health, protocol).with(new SiteSpec(checkedHost(hosts), port, listeners.isEncrypted(port)));
+
+        // Only HTTP can show a maintenance page.
+        boolean disabled = !protocol.isHttp()
+                && maintenance.filter(spec -> spec.allowed().isEmpty()).isPresent();
+        return new UpstreamSpec(
+                first.name(),
+                first.settings().balance(),
+                endpoints(application, health, disabled),
+                connection.toSpec(protocol, exactDomain(hosts), filters),
+                health,
+                first.settings().queue(),
+                filters,
+                application.rollout().plan().split());
+    }
+
+    private List<FilterSpec> filters(Candidate first, Optional<MaintenanceSpec> maintenance) {
+        ApplicationProtocol protocol = first.application().protocol();
+        List<FilterSpec> filters = new ArrayList<>(first.settings().filters());
+        filters.removeIf(PlainHttp.WANTED::equals);
+        if (protocol.isHttp()) {
+            maintenance.ifPresent(spec -> filters.add(afterAccessControl(filters), spec));
+        } else {
+            // Default filters that need HTTP do not apply. A default login stays for TLS passthrough, so that the
+            // proxy closes the connections instead of serving a domain without it.
+            policy.claims().defaults().settings().filters().stream()
+                    .filter(common ->
+                            !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
+                    .forEach(filters::remove);
+            maintenance
+                    .filter(spec -> !spec.allowed().isEmpty())
+                    .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
+        }
+        filters.replaceAll(filter ->
+                filter.map(inner -> inner instanceof RewriteSpec rewrite ? rewrite.orWith(paths(first)) : inner));
+        return filters;
+    }
+
+    private static List<String> paths(Candidate candidate) {
+        return candidate.routes().stream()
+                .map(Route::path)
+                .filter(path -> PathPrefix.fault(path) == null)
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    /** Only the clients who may use an application see its maintenance page. */
+    private static int afterAccessControl(List<FilterSpec> filters) {
+        int index = filters.size();
+        while (index > 0 && filters.get(index - 1).protection() != FilterSpec.Protection.ACCESS) {
+            index--;
+        }
+        return index;
+    }
+
+    /** A backend may force HTTPS on subdomains only if it would be allowed to serve them. */
+    private ConnectionTerms connection(Candidate first) {
+        ConnectionTerms terms = first.connection();
+        Source source = first.source();
+        if (source.kind() == Source.Kind.STATIC
+                || terms.hsts().filter(HstsSpec::includeSubDomains).isEmpty()
+                || first.hosts().stream().allMatch(host -> allowsSubdomains(source, host))) {
+            return terms;
+        }
+        findings.add(first.definition(), RegistryProblem.HSTS_SUBDOMAINS_NOT_ALLOWED.of(source.handle()));
+        return terms.withoutSubdomains();
+    }
+
+    private boolean allowsSubdomains(Source source, String host) {
+        String below = host.startsWith("*.") ? host : "*." + host;
+        return !host.equals(Claims.ANY_DOMAIN)
+                && policy.claims().allowsDomain(below)
+                && source.claims().allowsDomain(below);
+    }
+
+    private List<EndpointSpec> endpoints(MergedApplication application, HealthSpec health, boolean disabled) {
+        // The weight of a child load balancer is the sum of its endpoints' weights, and can exceed the maximum.
+        int largest = MAX_WEIGHT;
+        for (Candidate member : application.members()) {
+            for (InetSocketAddress address : member.endpoints()) {
+                largest = Math.max(largest, weight(member, address));
+            }
+        }
+        SortedSet<EndpointSpec> endpoints = new TreeSet<>(ENDPOINT_ORDER);
+        for (Candidate member : application.members()) {
+            for (InetSocketAddress address : member.endpoints()) {
+                if (isOwnListener(address, member.application().protocol())) {
+                    findings.add(
+                            member.definition(),
+                            RegistryProblem.ENDPOINT_IS_LISTENER.of(
+                                    member.source().handle(), address.getPort()));
+                } else {
+                    int weight = weight(member, address);
+                    int scaled =
+                            weight == 0 ? 0 : (int) Math.max(1, Math.round((double) weight * MAX_WEIGHT / largest));
+                    endpoints.add(endpoint(
+                            member, address, scaled, disabled ? AdminState.DISABLED : state(member, address), health));
+                }
+            }
+        }
+        return List.copyOf(endpoints);
+    }
+
+    private boolean isOwnListener(InetSocketAddress address, ApplicationProtocol protocol) {
+        return listeners
+                .find(ListenPort.of(address.getPort(), protocol))
+                .filter(listener -> addresses.isBoundAt(listener.address(), address))
+                .isPresent();
+    }
+
+    private static EndpointSpec endpoint(
+            Candidate member, InetSocketAddress address, int weight, AdminState state, HealthSpec common) {
+        Application application = member.application();
+        Source source = member.source();
+        Optional<Branch> branch = Optional.ofNullable(application.branch());
+        // An endpoint keeps its own check, because a new release may have moved /health.
+        Optional<HealthCheckSpec> ownCheck = health(member.settings().health(), application.protocol())
+                .check()
+                .filter(check -> branch.isEmpty() && !common.check().equals(Optional.of(check)));
+        return new EndpointSpec(
+                source.handle(),
+                address,
+                weight,
+                source.presence() == Source.Presence.SUSPECTED
+                        || branch.filter(child -> child.state() == Branch.State.DOUBTED)
+                                .isPresent(),
+                source.presence() == Source.Presence.LEAVING,
+                state,
+                member.version().text(),
+                branch.map(child ->
+                        new ChildSpec(child.endpoints(), child.path().size(), child.state() != Branch.State.STOPPED)),
+                ownCheck,
+                endpointName(member),
+                content(application.options()));
+    }
+
+    static String endpointName(Candidate member) {
+        return member.source().kind() == Source.Kind.STATIC
+                ? ""
+                : member.application().endpointName();
+    }
+
+    /** Returns an endpoint's weight before scaling. */
+    int weight(Candidate member, InetSocketAddress address) {
+        Branch branch = member.application().branch();
+        return override(member, address)
+                .weight()
+                .orElse(branch == null ? member.application().weight() : branch.weight());
+    }
+
+    /** Returns whether the operator has drained or disabled an endpoint or its machine. */
+    AdminState state(Candidate member, InetSocketAddress address) {
+        Source source = member.source();
+        AdminState ofMachine = source.kind() == Source.Kind.MEMBER
+                ? policy.shared().member(source.machine(), source.handle())
+                : AdminState.ENABLED;
+        return override(member, address).state().or(ofMachine);
+    }
+
+    private EndpointOverride override(Candidate member, InetSocketAddress address) {
+        SharedConfig.ApplicationOverride override = policy.shared().application(member.name());
+        return override.endpoints().isEmpty() ? EndpointOverride.NONE : override.endpoint(AddressText.of(address));
+    }
+
+    private void reportOpenPort(Candidate member) {
+        ListenPort port = ListenPort.of(member.routes().get(0));
+        Source source = member.source();
+        for (InetSocketAddress endpoint : member.endpoints()) {
+            InetAddress host = endpoint.getAddress();
+            boolean seesLocalhost =
+                    TunnelAddress.is(host) || (host.isLoopbackAddress() && source.tunnel() != TunnelMode.OFF);
+            if (!port.udp() && seesLocalhost && !member.isChild()) {
+                findings.add(member.definition(), RegistryProblem.PORT_OPEN_TO_ALL.of(port, source.handle()));
+            } else if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {
+                findings.add(member.definition(), RegistryProblem.UDP_PORT_MAY_AMPLIFY.of(port));
+            }
+        }
+    }
+
+    /** Adapts a health check to a protocol. Without HTTP it only opens a connection, and UDP has no check. */
+    static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
+        return wanted.with(wanted.check()
+                .filter(check -> protocol.usesTcp())
+                .map(check -> new HealthCheckSpec(
+                        check.path().filter(path -> protocol.isHttp()),
+                        check.host(),
+                        check.expectedStatus(),
+                        check.interval(),
+                        check.timeout(),
+                        check.up(),
+                        check.down())));
+    }
+
+    /** Returns the first domain that is neither a wildcard nor an IPv6 address. */
+    static Optional<String> exactDomain(List<String> domains) {
+        return domains.stream()
+                .filter(host -> !host.startsWith("*") && !host.startsWith("["))
+                .findFirst();
+    }
+
+    /** Returns the host for health checks: the first exact domain, or else a name that matches the first wildcard. */
+    static Optional<String> checkedHost(List<String> domains) {
+        return exactDomain(domains)
+                .or(() -> domains.stream()
+                        .filter(host -> host.startsWith("*."))
+                        .findFirst()
+                        .map(host -> "www" + host.substring(1)));
+    }
+
+    static Optional<LocalContent> content(ApplicationOptions options) {
+        return Optional.ofNullable(options.content())
+                .map(content -> new LocalContent(
+                        content.id(),
+                        content.substitutes(),
+                        Optional.ofNullable(content.rewrites()).map(Upstreams::rewrites),
+                        content.scripts()));
+    }
+
+    private static LocalContent.Rewrites rewrites(ApplicationOptions.Rewrites announced) {
+        return new LocalContent.Rewrites(
+                announced.replacements().stream()
+                        .map(replacement -> new LocalContent.Replacement(
+                                replacement.from(), replacement.to(), replacement.ofAllPaths()))
+                        .toList(),
+                announced.complete());
+    }
+}

@@ -1,0 +1,227 @@
+package io.scrimplb.proxy.transport.relay;
+
+import io.netty.channel.FileRegion;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.util.AbstractReferenceCounted;
+import io.scrimplb.proxy.transport.loop.Loop;
+import io.scrimplb.proxy.transport.socket.DirectSocket;
+import io.scrimplb.proxy.transport.socket.KernelPipes;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.WritableByteChannel;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Relays one direction of a connection through a kernel pipe, using splice(2). Call {@link #move} when the source has
+ * data.
+ *
+ * <p>If the target is full, reading pauses. The unsent data is queued as a {@link FileRegion}, like any other pending
+ * write.
+ *
+ * <p>Netty's own {@code spliceTo} is unsuitable: it is deprecated since 4.2, cannot be stopped, and mishandles the end
+ * of input.
+ */
+final class SplicedDirection {
+    /**
+     * Thrown to make Netty skip the socket read that it is about to perform. It does not indicate an error, and has no
+     * stack trace.
+     */
+    static final RuntimeException NOTHING_READ = new NothingRead();
+
+    /** Bytes that one call may move before other channels of the loop get their turn. */
+    private static final int TURN_BYTES = 1 << 20;
+
+    /** Smaller amounts are cheaper to copy than to splice. */
+    private static final int SMALL_TURN_BYTES = 8 * 1024;
+
+    /** Number of consecutive small transfers after which the relay switches from splicing back to copying. */
+    private static final int SMALL_TURNS = 8;
+
+    /**
+     * The idle time after which a connection stops splicing and releases its pipe. The time is two seconds, expressed
+     * in sweep intervals.
+     */
+    private static final int QUIET_SWEEPS = (int) (2_000 / Loop.SWEEP_MILLIS);
+
+    private final EpollSocketChannel source;
+    private final EpollSocketChannel target;
+    private final KernelPipes.Pipe pipe;
+    private final RelaySide owner;
+    private int smallTurns;
+    private int quietSweeps;
+    private boolean waiting;
+    private boolean turnIsOver;
+    private boolean stopped;
+
+    private SplicedDirection(
+            EpollSocketChannel source, EpollSocketChannel target, KernelPipes.Pipe pipe, RelaySide owner) {
+        this.source = source;
+        this.target = target;
+        this.pipe = pipe;
+        this.owner = owner;
+    }
+
+    /** Sets up splicing from {@code source} to {@code target}, or returns null if no pipe is available. */
+    static @Nullable SplicedDirection open(
+            KernelPipes pipes, EpollSocketChannel source, EpollSocketChannel target, RelaySide owner) {
+        KernelPipes.Pipe pipe = pipes.make();
+        return pipe == null ? null : new SplicedDirection(source, target, pipe, owner);
+    }
+
+    /**
+     * Returns whether the last {@code move} reached its byte limit. If so, reading should stop for now to give other
+     * channels a turn.
+     */
+    boolean turnIsOver() {
+        return turnIsOver;
+    }
+
+    /** Whether data has left the source but not reached the target. */
+    boolean waiting() {
+        return waiting;
+    }
+
+    /**
+     * Splices the available data from the source socket to the target. Follow this with an ordinary read, because
+     * splicing does not detect EOF.
+     *
+     * @throws UncheckedIOException if the source has failed
+     * @throws RuntimeException {@link #NOTHING_READ} if the target is full and the ordinary read must be skipped
+     */
+    void move() {
+        if (waiting) {
+            // Reading is paused because the target is full. Netty reads from a paused socket only if it has been
+            // half-closed or has failed. Let Netty's normal read handle either event.
+            return;
+        }
+        int moved = 0;
+        while (moved < TURN_BYTES) {
+            int filled = fill();
+            if (filled == 0) {
+                break;
+            }
+            moved += filled;
+            owner.moved(filled);
+            if (!DirectSocket.canWrite(target) || !pipe.offerTo(target.fd())) {
+                await();
+                throw NOTHING_READ;
+            }
+        }
+        turnIsOver = moved >= TURN_BYTES;
+        quietSweeps = 0;
+        smallTurns = moved < SMALL_TURN_BYTES ? smallTurns + 1 : 0;
+        if (smallTurns == SMALL_TURNS) {
+            owner.stopSplicing();
+        }
+    }
+
+    private int fill() {
+        try {
+            return pipe.fillFrom(source.fd(), TURN_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private void await() {
+        waiting = true;
+        owner.setReading(false);
+        target.writeAndFlush(new Region()).addListener(written -> {
+            waiting = false;
+            if (stopped) {
+                pipe.close();
+            } else if (written.isSuccess()) {
+                owner.resume();
+            } else {
+                owner.failed();
+            }
+        });
+    }
+
+    /** Stops splicing if no data has arrived for a while. Must be called on every sweep. */
+    void sweep() {
+        if (!waiting && ++quietSweeps > QUIET_SWEEPS) {
+            owner.stopSplicing();
+        }
+    }
+
+    /** Stops reading new data into the pipe, and closes the pipe once its remaining data has been sent. */
+    void stop() {
+        stopped = true;
+        if (!waiting) {
+            pipe.close();
+        }
+    }
+
+    /** The data in the pipe, in a form that Netty can write. */
+    private final class Region extends AbstractReferenceCounted implements FileRegion {
+        private final long count = pipe.queued();
+        private long transferred;
+
+        /** Writes to the target's descriptor. The given channel is ignored, because splice(2) needs descriptors. */
+        @Override
+        public long transferTo(WritableByteChannel unused, long position) throws IOException {
+            int drained = pipe.drainTo(target.fd());
+            transferred += drained;
+            if (drained > 0) {
+                owner.progressed();
+            }
+            return drained;
+        }
+
+        @Override
+        public long position() {
+            return 0;
+        }
+
+        @Override
+        @Deprecated
+        public long transfered() {
+            return transferred;
+        }
+
+        @Override
+        public long transferred() {
+            return transferred;
+        }
+
+        @Override
+        public long count() {
+            return count;
+        }
+
+        /** Does nothing, because the outer class owns and closes the pipe. */
+        @Override
+        protected void deallocate() {}
+
+        @Override
+        public FileRegion retain() {
+            super.retain();
+            return this;
+        }
+
+        @Override
+        public FileRegion retain(int increment) {
+            super.retain(increment);
+            return this;
+        }
+
+        @Override
+        public FileRegion touch() {
+            return this;
+        }
+
+        @Override
+        public FileRegion touch(Object hint) {
+            return this;
+        }
+    }
+
+    private static final class NothingRead extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        NothingRead() {
+            super("nothing was read", null, false, false);
+        }
+    }
+}

@@ -1,0 +1,49 @@
+package io.scrimplb.proxy.transport.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.embedded.EmbeddedChannel;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Deadlines tell a slow reader from a stalled one by {@link LingeringClose#pendingMark}. */
+final class LingeringCloseTest {
+    /** A channel whose socket accepts nothing by itself. */
+    private final EmbeddedChannel full = new EmbeddedChannel() {
+        @Override
+        protected void doWrite(ChannelOutboundBuffer waiting) {}
+    };
+
+    @AfterEach
+    void close() {
+        full.finishAndReleaseAll();
+    }
+
+    private void write() {
+        full.writeAndFlush(Unpooled.wrappedBuffer(new byte[1000]));
+    }
+
+    @Test
+    void bytesThatOnlyJoinTheQueueAreNoProgress() {
+        write();
+        long before = LingeringClose.pendingMark(full);
+
+        write();
+
+        assertThat(LingeringClose.pendingMark(full)).isEqualTo(before);
+    }
+
+    @Test
+    void aSteadyReaderMovesAlthoughTheSameAmountWaitsAgain() {
+        write();
+        write();
+        long before = LingeringClose.pendingMark(full);
+
+        full.unsafe().outboundBuffer().remove();
+        write();
+
+        assertThat(LingeringClose.pendingMark(full)).isNotEqualTo(before);
+    }
+}

@@ -1,5 +1,0 @@
-/** I/O support shared by all modules: JSON, HTTP requests, IP addresses and error messages. */
-@NullMarked
-package io.scrimplb.seed.io;
-
-import org.jspecify.annotations.NullMarked;
