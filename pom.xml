@@ -37,6 +37,7 @@
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <jose4j.version>0.9.7</jose4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <commons-codec.version>1.23.0</commons-codec.version>
@@ -299,6 +300,21 @@
         <groupId>at.favre.lib</groupId>
         <artifactId>bcrypt</artifactId>
         <version>${bcrypt.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcutil-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>commons-codec</groupId>

@@ -150,6 +150,11 @@
       <artifactId>scrimp-io</artifactId>
       <type>test-jar</type>
     </dependency>
+    <dependency>
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpkix-jdk18on</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <profiles>

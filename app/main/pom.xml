@@ -86,20 +86,8 @@
                     <exclude>META-INF/*.DSA</exclude>
                     <exclude>META-INF/*.RSA</exclude>
                     <exclude>META-INF/MANIFEST.MF</exclude>
-                    <exclude>META-INF/maven/**</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Its own tests, demos and sample stacks: ours is built in code. -->
-                  <artifact>org.jgroups:jgroups</artifact>
-                  <excludes>
-                    <exclude>org/jgroups/tests/**</exclude>
-                    <exclude>org/jgroups/demos/**</exclude>
-                    <exclude>*.xsd</exclude>
-                    <exclude>schema/**</exclude>
-                    <exclude>*.sh</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -107,21 +95,13 @@
                   <artifact>dnsjava:dnsjava</artifact>
                   <excludes>
                     <exclude>META-INF/services/**</exclude>
-                    <exclude>META-INF/versions/**</exclude>
-                    <exclude>messages.properties</exclude>
-                    <exclude>org/xbill/DNS/config/**</exclude>
-                    <exclude>org/xbill/DNS/dnssec/**</exclude>
-                    <exclude>org/xbill/DNS/hosts/**</exclude>
-                    <exclude>org/xbill/DNS/lookup/**</exclude>
-                    <exclude>org/xbill/DNS/spi/**</exclude>
-                    <exclude>org/xbill/DNS/tools/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
-                  <!-- Our messages are English, so the driver's part of them is, too. -->
-                  <artifact>org.postgresql:postgresql</artifact>
+                  <!-- It only encodes and decodes. Its services would offer it to the JVM as a cryptography provider. -->
+                  <artifact>org.bouncycastle:*</artifact>
                   <excludes>
-                    <exclude>org/postgresql/translation/**</exclude>
+                    <exclude>META-INF/services/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -131,15 +111,7 @@
                     <include>com/github/luben/**</include>
                     <include>linux/amd64/**</include>
                     <include>linux/aarch64/**</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <!-- Only used to verify $apr1$ password hashes. -->
-                  <artifact>commons-codec:commons-codec</artifact>
-                  <includes>
-                    <include>org/apache/commons/codec/digest/B64.class</include>
-                    <include>org/apache/commons/codec/digest/DigestUtils.class</include>
-                    <include>org/apache/commons/codec/digest/Md5Crypt.class</include>
+                    <include>META-INF/maven/**</include>
                   </includes>
                 </filter>
                 <filter>
@@ -149,32 +121,15 @@
                     <include>META-INF/resources/webjars/preact/*/dist/preact.umd.js</include>
                     <include>META-INF/resources/webjars/preact/*/hooks/dist/hooks.umd.js</include>
                     <include>META-INF/resources/webjars/preact/*/LICENSE</include>
+                    <include>META-INF/maven/**</include>
                   </includes>
                 </filter>
                 <filter>
                   <artifact>org.mvnpm:htm</artifact>
                   <includes>
                     <include>META-INF/resources/_static/htm/*/dist/htm.umd.js</include>
+                    <include>META-INF/maven/**</include>
                   </includes>
-                </filter>
-                <filter>
-                  <!-- HTTP/2 needs its header fields only. -->
-                  <artifact>io.netty:netty-codec-http</artifact>
-                  <excludes>
-                    <exclude>io/netty/handler/codec/spdy/**</exclude>
-                    <exclude>io/netty/handler/codec/rtsp/**</exclude>
-                    <exclude>io/netty/handler/codec/http/cors/**</exclude>
-                    <exclude>io/netty/handler/codec/http/multipart/**</exclude>
-                    <exclude>io/netty/handler/codec/http/websocketx/**</exclude>
-                  </excludes>
-                </filter>
-                <filter>
-                  <!-- Parts of the request signer that signing with a secret key never loads. -->
-                  <artifact>software.amazon.awssdk:*</artifact>
-                  <excludes>
-                    <exclude>software/amazon/awssdk/http/auth/aws/crt/**</exclude>
-                    <exclude>software/amazon/awssdk/http/auth/aws/eventstream/**</exclude>
-                  </excludes>
                 </filter>
               </filters>
               <transformers>

@@ -26,13 +26,6 @@
     <dependency>
       <groupId>org.shredzone.acme4j</groupId>
       <artifactId>acme4j-client</artifactId>
-      <exclusions>
-        <!-- 10 MB for requests and certificates that a few lines of DER make; nothing that is called here loads them. -->
-        <exclusion>
-          <groupId>org.bouncycastle</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>

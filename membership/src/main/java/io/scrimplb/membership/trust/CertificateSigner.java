@@ -7,6 +7,8 @@ import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERUTF8String;
 
 /**
  * The name and key used to sign member certificates. They belong either to the cluster's CA or to a join token, which
@@ -35,13 +37,12 @@ record CertificateSigner(X500Principal name, PrivateKey key) {
     }
 
     X509Certificate issue(PublicKey subject, Optional<GrantExtension> extension) {
-        byte[] extensions = extension.isEmpty()
-                ? new byte[0]
-                : DerWriter.bytesOf(list -> list.sequence(grant -> grant.oid(GrantExtension.OID)
-                        .octetString(extension.get().encoded())));
+
         X500Principal subjectName = CertificateWriter.name(ClusterAuthority.shortFingerprint(subject));
-        return CertificateWriter.forCluster(name, subjectName, subject, extensions)
-                .sign(key);
+        CertificateWriter writer = CertificateWriter.forCluster(name, subjectName, subject);
+        extension.ifPresent(
+                grant -> writer.add(new ASN1ObjectIdentifier(GrantExtension.OID), new DERUTF8String(grant.toJson())));
+        return writer.sign(key);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.scrimplb.membership.trust;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.math.BigInteger;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -10,64 +11,89 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
-import java.util.function.Consumer;
+import java.util.Date;
+import java.util.Locale;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERUTF8String;
+import org.bouncycastle.asn1.x500.RDN;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.NoSignatureContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * Writes an X.509 v3 certificate (RFC 5280, 4.1) with the given fields. The JDK has no public API for this.
- *
- * @param key the subject's public key
- * @param extensions the concatenated DER encodings of the extensions; may be empty
+ * Writes an X.509 v3 certificate (RFC 5280, 4.1). Bouncy Castle encodes it, and the JDK signs and parses it. Not
+ * thread-safe.
  */
-public record CertificateWriter(
-        X500Principal issuer,
-        X500Principal subject,
-        PublicKey key,
-        Instant notBefore,
-        Instant notAfter,
-        byte[] extensions) {
+public final class CertificateWriter {
     /** ecdsa-with-SHA256 (RFC 5758, 3.2); no parameters. */
-    public static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
-    /** id-alg-unsigned (RFC 9925, 3). */
-    private static final String UNSIGNED = "1.3.6.1.5.5.7.6.36";
-
-    private static final String COMMON_NAME = "2.5.4.3";
-    /** X.509 numbers its versions from zero, so version 3 is encoded as 2. */
-    private static final BigInteger VERSION_3 = BigInteger.TWO;
+    static final String ECDSA_SHA256 = "1.2.840.10045.4.3.2";
     /**
      * Number of random bits in a serial number. Serial numbers must be unique, positive and at most 20 bytes long (RFC
      * 5280, 4.1.2.2).
      */
     private static final int SERIAL_BITS = 127;
 
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
-
     /** The end of 9999, which marks a certificate that never expires (RFC 5280, 4.1.2.5). */
     private static final Instant NEVER = Instant.ofEpochSecond(253_402_300_799L);
 
-    private static final int EXTENSIONS_TAG = 3;
+    private final X509v3CertificateBuilder builder;
+
+    /** Starts a certificate for the subject's public key, with a random serial number and no extensions. */
+    public CertificateWriter(
+            X500Principal issuer, X500Principal subject, PublicKey key, Instant notBefore, Instant notAfter) {
+        builder = new X509v3CertificateBuilder(
+                X500Name.getInstance(issuer.getEncoded()),
+                new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(SERIAL_BITS - 1),
+                Date.from(notBefore),
+                Date.from(notAfter),
+                Locale.ROOT,
+                X500Name.getInstance(subject.getEncoded()),
+                SubjectPublicKeyInfo.getInstance(key.getEncoded()));
+    }
 
     /**
      * Describes a certificate for use within the cluster. It is valid from 1970 and never expires, so that a wrong clock
      * cannot lock out a member. Expiry would add no security, because anyone who knows the cluster secret can issue a new
      * certificate at any time.
      */
-    static CertificateWriter forCluster(X500Principal issuer, X500Principal subject, PublicKey key, byte[] extensions) {
-        return new CertificateWriter(issuer, subject, key, Instant.EPOCH, NEVER, extensions);
+    static CertificateWriter forCluster(X500Principal issuer, X500Principal subject, PublicKey key) {
+        return new CertificateWriter(issuer, subject, key, Instant.EPOCH, NEVER);
+    }
+
+    /** Adds an extension that a reader may ignore. Each type can be added once. */
+    public CertificateWriter add(ASN1ObjectIdentifier type, ASN1Encodable value) {
+        return add(type, false, value);
+    }
+
+    /** Adds an extension that a reader must understand. Each type can be added once. */
+    public CertificateWriter addCritical(ASN1ObjectIdentifier type, ASN1Encodable value) {
+        return add(type, true, value);
+    }
+
+    private CertificateWriter add(ASN1ObjectIdentifier type, boolean critical, ASN1Encodable value) {
+        try {
+            builder.addExtension(type, critical, value);
+            return this;
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cannot encode the extension " + type, e);
+        }
     }
 
     /** Creates the certificate, signed with the issuer's P-256 key. */
     public X509Certificate sign(PrivateKey issuerKey) {
-        return parsed(signed(issuerKey, toBeSigned(ECDSA_SHA256)));
-    }
-
-    /** Signs a certificate or signing request. Returns a DER SEQUENCE of the content, the algorithm and the signature. */
-    public static byte[] signed(PrivateKey key, byte[] content) {
-        return assembled(content, ECDSA_SHA256, P256.sign(key, content));
+        try {
+            return build(new JcaContentSignerBuilder("SHA256withECDSA").build(issuerKey));
+        } catch (OperatorCreationException e) {
+            throw new IllegalArgumentException("cannot sign with this key", e);
+        }
     }
 
     /**
@@ -75,13 +101,17 @@ public record CertificateWriter(
      * anchor. The certificate itself proves nothing.
      */
     static X509Certificate unsigned(X500Principal name, PublicKey key) {
-        byte[] toBeSigned = forCluster(name, name, key, new byte[0]).toBeSigned(UNSIGNED);
-        return parsed(assembled(toBeSigned, UNSIGNED, new byte[0]));
+        return forCluster(name, name, key).build(new NoSignatureContentSigner());
     }
 
     public static X500Principal name(String commonName) {
-        return new X500Principal(DerWriter.bytesOf(name -> name.sequence(parts ->
-                parts.set(part -> part.sequence(pair -> pair.oid(COMMON_NAME).utf8(commonName))))));
+        // The JDK would choose a PrintableString, but issued certificates name their issuer in a UTF8String.
+        RDN[] parts = {new RDN(BCStyle.CN, new DERUTF8String(commonName))};
+        try {
+            return new X500Principal(new X500Name(parts).getEncoded());
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cannot encode the name " + commonName, e);
+        }
     }
 
     /**
@@ -112,41 +142,11 @@ public record CertificateWriter(
         }
     }
 
-    private byte[] toBeSigned(String algorithm) {
-        Consumer<DerWriter> fields = certificate -> {
-            certificate
-                    .explicit(0, version -> version.integer(VERSION_3))
-                    .integer(new BigInteger(SERIAL_BITS, new SecureRandom()).setBit(SERIAL_BITS - 1))
-                    .sequence(identifier -> identifier.oid(algorithm))
-                    .encoded(issuer.getEncoded())
-                    .sequence(validity -> time(time(validity, notBefore), notAfter))
-                    .encoded(subject.getEncoded())
-                    .encoded(key.getEncoded());
-            if (extensions.length > 0) {
-                certificate.explicit(EXTENSIONS_TAG, all -> all.sequence(list -> list.encoded(extensions)));
-            }
-        };
-        return DerWriter.bytesOf(writer -> writer.sequence(fields));
-    }
-
-    private static byte[] assembled(byte[] toBeSigned, String algorithm, byte[] signature) {
-        return DerWriter.bytesOf(writer -> writer.sequence(certificate -> certificate
-                .encoded(toBeSigned)
-                .sequence(identifier -> identifier.oid(algorithm))
-                .bitString(signature)));
-    }
-
-    private static X509Certificate parsed(byte[] der) {
+    private X509Certificate build(ContentSigner signer) {
         try {
-            return read(der);
-        } catch (CertificateException e) {
+            return read(builder.build(signer).getEncoded());
+        } catch (IOException | CertificateException e) {
             throw new IllegalStateException("cannot parse the generated certificate", e);
         }
-    }
-
-    /** Writes a time, using a two-digit year for dates through 2049 (RFC 5280, 4.1.2.5). */
-    private static DerWriter time(DerWriter writer, Instant instant) {
-        String text = TIME.format(instant);
-        return text.compareTo("2050") < 0 ? writer.utcTime(text.substring(2)) : writer.generalizedTime(text);
     }
 }

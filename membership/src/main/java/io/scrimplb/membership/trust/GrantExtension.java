@@ -14,6 +14,7 @@ import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -22,6 +23,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.ASN1UTF8String;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,10 +53,6 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     private static final String LABEL = "[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?";
     private static final Pattern DOMAIN = Pattern.compile("(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
     private static final Pattern PORTS = Pattern.compile("([1-9][0-9]{0,4})(?:-([1-9][0-9]{0,4}))?");
-    /** The tag and length take 2 bytes for DER values up to 127 bytes, and 4 bytes for values up to 65,535 bytes. */
-    private static final int MIN_HEADER = 2;
-
-    private static final int MAX_HEADER = 4;
 
     private static final JsonTrees MAPPER = new JsonTrees(StreamReadConstraints.builder()
             .maxDocumentLength(MAX_CERTIFICATE_BYTES)
@@ -110,8 +110,8 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         return Optional.empty();
     }
 
-    /** Returns the DER-encoded value of the extension. */
-    byte[] encoded() {
+    /** Returns the text that a certificate stores as a UTF8String. */
+    String toJson() {
         Role role = grant.role().orElse(null);
         Claims claims = grant.claims();
         Long until = grant.joinsUntil().map(Instant::getEpochSecond).orElse(null);
@@ -126,8 +126,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                         texts(claims.addresses()),
                         until,
                         credential);
-        String text = JsonBinding.STANDARD.toText(fields);
-        return DerWriter.bytesOf(writer -> writer.utf8(text));
+        return JsonBinding.STANDARD.toText(fields);
     }
 
     private static List<String> texts(List<?> ranges) {
@@ -144,7 +143,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         if (value == null) {
             return Optional.empty();
         }
-        return Optional.of(read(content(content(value, DerWriter.OCTET_STRING), DerWriter.UTF8_STRING)));
+        return Optional.of(read(unwrap(value)));
     }
 
     private static GrantExtension read(byte[] text) throws TrustException {
@@ -226,13 +225,16 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
         }
     }
 
-    /** Strips the tag and length from a DER value. Rejects non-canonical encodings. */
-    private static byte[] content(byte[] der, int tag) throws TrustException {
-        for (int header = MIN_HEADER; header <= Math.min(MAX_HEADER, der.length); header++) {
-            byte[] content = Arrays.copyOfRange(der, header, der.length);
-            if (Arrays.equals(DerWriter.bytesOf(writer -> writer.value(tag, content)), der)) {
-                return content;
+    /** Returns the UTF-8 text in an extension's value. Rejects non-canonical encodings. */
+    private static byte[] unwrap(byte[] value) throws TrustException {
+        try {
+            byte[] der = ASN1OctetString.getInstance(value).getOctets();
+            ASN1UTF8String text = ASN1UTF8String.getInstance(der);
+            if (Arrays.equals(text.getEncoded(ASN1Encoding.DER), der)) {
+                return text.getString().getBytes(StandardCharsets.UTF_8);
             }
+        } catch (IOException | RuntimeException e) {
+            // Bouncy Castle reports malformed input with several unchecked exceptions.
         }
         throw malformed("is not DER-encoded");
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.membership.trust;
 
-import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
@@ -23,6 +22,7 @@ import java.security.spec.InvalidKeySpecException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import javax.crypto.KeyAgreement;
+import org.bouncycastle.util.BigIntegers;
 
 /**
  * Keys of the curve P-256 (SP 800-186, 3.2.1.3) and ECDSA signatures with SHA-256. The JDK does all cryptography.
@@ -154,7 +154,7 @@ public final class P256 {
 
     /** The inverse of {@link #privateKey(byte[])}. */
     static byte[] scalar(PrivateKey key) {
-        return fixedLength(((ECPrivateKey) key).getS());
+        return BigIntegers.asUnsignedByteArray(SCALAR_BYTES, ((ECPrivateKey) key).getS());
     }
 
     /**
@@ -215,16 +215,6 @@ public final class P256 {
 
     private static BigInteger order() {
         return PARAMETERS.getOrder();
-    }
-
-    private static byte[] fixedLength(BigInteger number) {
-        byte[] bytes = number.toByteArray();
-        ByteArrayOutputStream padded = new ByteArrayOutputStream(SCALAR_BYTES);
-        // Trim or pad to exactly SCALAR_BYTES. toByteArray() may add a sign byte, and it omits leading zeros.
-        int skip = Math.max(0, bytes.length - SCALAR_BYTES);
-        padded.writeBytes(new byte[SCALAR_BYTES - (bytes.length - skip)]);
-        padded.write(bytes, skip, bytes.length - skip);
-        return padded.toByteArray();
     }
 
     private static ECParameterSpec parameters() {

@@ -1,6 +1,7 @@
 package io.scrimplb.membership.trust;
 
-import java.math.BigInteger;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -12,6 +13,21 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1EncodableVector;
+import org.bouncycastle.asn1.ASN1Integer;
+import org.bouncycastle.asn1.ASN1Object;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.BERTags;
+import org.bouncycastle.asn1.DERBitString;
+import org.bouncycastle.asn1.DERGeneralizedTime;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.DERSequence;
+import org.bouncycastle.asn1.DERTaggedObject;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 
 /** Creates certificates that no member would create. */
 final class ForgedCertificates {
@@ -45,11 +61,26 @@ final class ForgedCertificates {
     }
 
     ForgedCertificates granting(GrantExtension.Kind kind, Grant grant) {
-        return extension(new GrantExtension(kind, grant).encoded());
+        return json(new GrantExtension(kind, grant).toJson());
     }
 
     ForgedCertificates json(String json) {
-        return extension(DerWriter.bytesOf(writer -> writer.utf8(json)));
+        return extension(utf8String(json.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    /** Encodes bytes as a UTF8String, even if they are not UTF-8. */
+    static byte[] utf8String(byte[] content) {
+        byte[] der = encode(new DEROctetString(content));
+        der[0] = BERTags.UTF8_STRING;
+        return der;
+    }
+
+    private static byte[] encode(ASN1Object value) {
+        try {
+            return value.getEncoded();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     ForgedCertificates extension(byte[] content) {
@@ -79,36 +110,35 @@ final class ForgedCertificates {
     }
 
     X509Certificate forKey(PublicKey key) throws GeneralSecurityException {
-        byte[] toBeSigned = toBeSigned(key);
+        DERSequence toBeSigned = toBeSigned(key);
         Signature signer = Signature.getInstance(RSA_SHA256.equals(algorithm) ? "SHA256withRSA" : "SHA256withECDSA");
         signer.initSign(issuerKey);
-        signer.update(toBeSigned);
+        signer.update(encode(toBeSigned));
         return assembled(toBeSigned, signer.sign());
     }
 
-    private byte[] toBeSigned(PublicKey key) {
-        return DerWriter.bytesOf(writer -> writer.sequence(fields -> {
-            if (versioned) {
-                fields.explicit(0, version -> version.integer(BigInteger.TWO));
-            }
-            fields.integer(BigInteger.valueOf(4711))
-                    .sequence(identifier -> identifier.oid(algorithm))
-                    .encoded(issuer.getEncoded())
-                    .sequence(validity -> validity.generalizedTime(notBefore).generalizedTime(notAfter))
-                    .encoded(subject.getEncoded())
-                    .encoded(key.getEncoded());
-            extension.ifPresent(content -> fields.explicit(
-                    3,
-                    extensions -> extensions.sequence(list ->
-                            list.sequence(one -> one.oid(GrantExtension.OID).octetString(content)))));
-        }));
+    private DERSequence toBeSigned(PublicKey key) {
+        var fields = new ASN1EncodableVector();
+        if (versioned) {
+            fields.add(new DERTaggedObject(0, new ASN1Integer(2)));
+        }
+        fields.add(new ASN1Integer(4711));
+        fields.add(new AlgorithmIdentifier(new ASN1ObjectIdentifier(algorithm)));
+        fields.add(X500Name.getInstance(issuer.getEncoded()));
+        fields.add(new DERSequence(new DERGeneralizedTime(notBefore), new DERGeneralizedTime(notAfter)));
+        fields.add(X500Name.getInstance(subject.getEncoded()));
+        fields.add(SubjectPublicKeyInfo.getInstance(key.getEncoded()));
+        extension
+                .map(content -> new Extension(new ASN1ObjectIdentifier(GrantExtension.OID), false, content))
+                .ifPresent(grant -> fields.add(new DERTaggedObject(3, new DERSequence(grant))));
+        return new DERSequence(fields);
     }
 
-    private X509Certificate assembled(byte[] toBeSigned, byte[] signature) throws GeneralSecurityException {
-        return CertificateWriter.read(DerWriter.bytesOf(writer -> writer.sequence(certificate -> certificate
-                .encoded(toBeSigned)
-                .sequence(identifier -> identifier.oid(algorithm))
-                .bitString(signature))));
+    private X509Certificate assembled(DERSequence toBeSigned, byte[] signature) throws GeneralSecurityException {
+        ASN1Encodable[] parts = {
+            toBeSigned, new AlgorithmIdentifier(new ASN1ObjectIdentifier(algorithm)), new DERBitString(signature)
+        };
+        return CertificateWriter.read(encode(new DERSequence(parts)));
     }
 
     static KeyPair rsa() throws GeneralSecurityException {

@@ -98,9 +98,7 @@ class RandomInputTest {
         int read = 0;
         for (int i = 0; i < ROUNDS; i++) {
             byte[] changed = changed(right.getBytes(StandardCharsets.UTF_8));
-            byte[] content = random.nextInt(8) == 0
-                    ? changed
-                    : DerWriter.bytesOf(writer -> writer.value(DerWriter.UTF8_STRING, changed));
+            byte[] content = random.nextInt(8) == 0 ? changed : ForgedCertificates.utf8String(changed);
             X509Certificate certificate = ForgedCertificates.by(AUTHORITY.name(), AUTHORITY_KEY.getPrivate())
                     .extension(content)
                     .unsignedForKey(AUTHORITY.key());

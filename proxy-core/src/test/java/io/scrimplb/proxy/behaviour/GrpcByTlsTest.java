@@ -39,7 +39,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -144,9 +143,9 @@ final class GrpcByTlsTest {
     private Server server() throws IOException, GeneralSecurityException {
         StringBuilder chain = new StringBuilder();
         for (X509Certificate certificate : BACKEND.chain()) {
-            chain.append(pem("CERTIFICATE", certificate.getEncoded()));
+            chain.append(TestAuthority.pem(certificate));
         }
-        String key = pem("PRIVATE KEY", BACKEND.key().getEncoded());
+        String key = TestAuthority.pem(BACKEND.key());
         Server server = OkHttpServerBuilder.forPort(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                         TlsServerCredentials.create(stream(chain.toString()), stream(key)))
@@ -185,11 +184,6 @@ final class GrpcByTlsTest {
             channel.awaitTermination(10, TimeUnit.SECONDS);
         });
         return channel;
-    }
-
-    private static String pem(String what, byte[] der) {
-        return "-----BEGIN " + what + "-----\n"
-                + Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der) + "\n-----END " + what + "-----\n";
     }
 
     private static InputStream stream(String text) {

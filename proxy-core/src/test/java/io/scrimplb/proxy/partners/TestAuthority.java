@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.partners;
 
 import io.scrimplb.proxy.spec.CertificateSpec;
-import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.math.BigInteger;
-import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -12,32 +12,41 @@ import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
-import java.security.Signature;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.Base64;
+import java.util.Date;
 import java.util.List;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.bouncycastle.asn1.DERUTF8String;
+import org.bouncycastle.asn1.x500.RDN;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v1CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.io.pem.PemObject;
+import org.bouncycastle.util.io.pem.PemWriter;
 
 /** A certificate authority for tests, with clients that trust it. */
 public final class TestAuthority {
     private static final int RSA_BITS = 2048;
-    private static final byte[] ECDSA_SHA256 = Der.sequence(Der.oid(1, 2, 840, 10045, 4, 3, 2));
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("yyyyMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
 
     /** For all tests that need no authority of their own. */
     public static final TestAuthority SHARED = new TestAuthority();
 
     private final KeyPair keys = generate("EC", "secp256r1");
-    private final X509Certificate certificate = sign("Test Authority", keys, new byte[0], true);
+    private final X509Certificate certificate = sign("Test Authority", keys, List.of(), true);
 
     public X509Certificate certificate() {
         return certificate;
@@ -59,88 +68,77 @@ public final class TestAuthority {
     /** A certificate with only a common name, without alternative names. */
     public CertificateSpec commonName(String name) {
         KeyPair pair = generate("EC", "secp256r1");
-        return new CertificateSpec(name, List.of(sign(name, pair, new byte[0], false)), pair.getPrivate());
+        return new CertificateSpec(name, List.of(sign(name, pair, List.of(), false)), pair.getPrivate());
     }
 
     /** A certificate whose last day is over. */
     public CertificateSpec expired(String name) {
         KeyPair pair = generate("EC", "secp256r1");
         Instant issued = Instant.now().minus(Duration.ofDays(31));
-        return new CertificateSpec(name, List.of(sign(name, pair, new byte[0], false, issued)), pair.getPrivate());
+        return new CertificateSpec(name, List.of(sign(name, pair, List.of(), false, issued)), pair.getPrivate());
     }
 
     private CertificateSpec spec(KeyPair pair, String... names) {
-        byte[][] alternatives = new byte[names.length][];
+        GeneralName[] alternatives = new GeneralName[names.length];
         for (int i = 0; i < names.length; i++) {
             boolean address = names[i].matches("[0-9.]+|.*:.*");
-            alternatives[i] = address
-                    ? Der.tagged(0x87, address(names[i]))
-                    : Der.tagged(0x82, names[i].getBytes(StandardCharsets.US_ASCII));
+            alternatives[i] = new GeneralName(address ? GeneralName.iPAddress : GeneralName.dNSName, names[i]);
         }
-        byte[] extension = Der.sequence(Der.oid(2, 5, 29, 17), Der.tagged(Der.OCTETS, Der.sequence(alternatives)));
-        X509Certificate leaf = sign(names.length == 0 ? "nobody" : names[0], pair, extension, false);
+
+        X509Certificate leaf = sign(names.length == 0 ? "nobody" : names[0], pair, List.of(alternatives), false);
         return new CertificateSpec(String.join(",", names), List.of(leaf, certificate), pair.getPrivate());
     }
 
-    private static byte[] address(String literal) {
-        try {
-            return InetAddress.getByName(literal).getAddress();
-        } catch (java.net.UnknownHostException e) {
-            throw new IllegalArgumentException(e);
-        }
+    private X509Certificate sign(String subject, KeyPair pair, List<GeneralName> names, boolean authority) {
+        return sign(subject, pair, names, authority, Instant.now());
     }
 
-    private X509Certificate sign(String subject, KeyPair pair, byte[] extension, boolean authority) {
-        return sign(subject, pair, extension, authority, Instant.now());
-    }
-
-    private X509Certificate sign(String subject, KeyPair pair, byte[] extension, boolean authority, Instant now) {
-        return sign("Test Authority", keys.getPrivate(), subject, pair.getPublic(), extension, authority, now);
+    private X509Certificate sign(
+            String subject, KeyPair pair, List<GeneralName> names, boolean authority, Instant now) {
+        return sign("Test Authority", keys.getPrivate(), subject, pair.getPublic(), names, authority, now);
     }
 
     /**
      * Makes a certificate that is valid for 30 days from a time.
      *
      * @param signer an EC key
-     * @param extension null for version 1, which has no extensions
+     * @param names the alternative names; null for version 1, which has no extensions
      */
     public static X509Certificate sign(
             String issuer,
             PrivateKey signer,
             String subject,
             PublicKey key,
-            byte[] extension,
+            List<GeneralName> names,
             boolean authority,
             Instant now) {
         try {
-            byte[] constraints = authority
-                    ? Der.sequence(
-                            Der.oid(2, 5, 29, 19), Der.bool(true), Der.tagged(Der.OCTETS, Der.sequence(Der.bool(true))))
-                    : new byte[0];
-            byte[] body = Der.sequence(
-                    extension == null ? new byte[0] : Der.tagged(0xa0, Der.integer(BigInteger.TWO)),
-                    Der.integer(new BigInteger(100, new SecureRandom()).add(BigInteger.ONE)),
-                    ECDSA_SHA256,
-                    name(issuer),
-                    Der.sequence(
-                            Der.time(TIME.format(now.minus(Duration.ofHours(1)))),
-                            Der.time(TIME.format(now.plus(Duration.ofDays(30))))),
-                    name(subject),
-                    key.getEncoded(),
-                    extension == null ? new byte[0] : Der.tagged(0xa3, Der.sequence(constraints, extension)));
-            Signature signature = Signature.getInstance("SHA256withECDSA");
-            signature.initSign(signer);
-            signature.update(body);
-            byte[] whole = Der.sequence(body, ECDSA_SHA256, Der.bits(signature.sign()));
-            return (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(whole));
-        } catch (GeneralSecurityException e) {
+            BigInteger serial = new BigInteger(100, new SecureRandom()).add(BigInteger.ONE);
+            Date from = Date.from(now.minus(Duration.ofHours(1)));
+            Date until = Date.from(now.plus(Duration.ofDays(30)));
+            ContentSigner signature = new JcaContentSignerBuilder("SHA256withECDSA").build(signer);
+            var converter = new JcaX509CertificateConverter();
+            if (names == null) {
+                return converter.getCertificate(
+                        new JcaX509v1CertificateBuilder(name(issuer), serial, from, until, name(subject), key)
+                                .build(signature));
+            }
+            var builder = new JcaX509v3CertificateBuilder(name(issuer), serial, from, until, name(subject), key);
+            if (authority) {
+                builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(true));
+            }
+            if (!names.isEmpty()) {
+                builder.addExtension(
+                        Extension.subjectAlternativeName, false, new GeneralNames(names.toArray(GeneralName[]::new)));
+            }
+            return converter.getCertificate(builder.build(signature));
+        } catch (GeneralSecurityException | IOException | OperatorCreationException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    private static byte[] name(String common) {
-        return Der.sequence(Der.tagged(Der.SET, Der.sequence(Der.oid(2, 5, 4, 3), Der.text(common))));
+    private static X500Name name(String common) {
+        return new X500Name(new RDN[] {new RDN(BCStyle.CN, new DERUTF8String(common))});
     }
 
     public static KeyPair generate(String algorithm, String curve) {
@@ -202,7 +200,12 @@ public final class TestAuthority {
     }
 
     private static String pem(String type, byte[] bytes) {
-        String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(bytes);
-        return "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";
+        var text = new StringWriter();
+        try (var writer = new PemWriter(text)) {
+            writer.writeObject(new PemObject(type, bytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return text.toString();
     }
 }

@@ -17,11 +17,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.Test;
 
 /** Chains and authorities that strangers, clients and limited backends have made to get in, or to keep the event loop busy. */
 final class ClientTrustTest {
-    private static final byte[] PLAIN = {};
+    private static final List<GeneralName> PLAIN = List.of();
 
     private final Instant now = Instant.now();
     private final KeyPair rootKeys = TestAuthority.generate("EC", "secp256r1");

@@ -80,8 +80,7 @@ enum HandshakeFlood {
                         new X500Principal("O=a,".repeat(600) + "CN=a"),
                         pair.getPublic(),
                         Instant.EPOCH,
-                        Instant.now(),
-                        new byte[0])
+                        Instant.now())
                 .sign(pair.getPrivate());
         KeyStore store = KeyStore.getInstance("JKS");
         store.load(null, null);

@@ -12,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.bouncycastle.util.io.pem.PemObject;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,12 +32,12 @@ public final class CertificateChains {
 
     /** Returns the certificates of a PEM file in file order, without duplicates. The result is never empty. */
     public static List<X509Certificate> read(byte[] file) throws PemException {
-        List<Pem.Block> blocks = Pem.blocks(file);
+        List<PemObject> blocks = Pem.blocks(file);
         Set<X509Certificate> found = new LinkedHashSet<>();
-        for (Pem.Block block : blocks) {
-            if (block.label().equals("CERTIFICATE") || block.label().equals("X509 CERTIFICATE")) {
-                found.add(certificate(block.der()));
-            } else if (block.label().equals("TRUSTED CERTIFICATE")) {
+        for (PemObject block : blocks) {
+            if (block.getType().equals("CERTIFICATE") || block.getType().equals("X509 CERTIFICATE")) {
+                found.add(certificate(block.getContent()));
+            } else if (block.getType().equals("TRUSTED CERTIFICATE")) {
                 throw new PemException("contains a TRUSTED CERTIFICATE, which only OpenSSL reads; convert it with:"
                         + " openssl x509 -in FILE");
             }

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
-import io.scrimplb.membership.trust.DerWriter;
-import java.math.BigInteger;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
@@ -14,17 +13,24 @@ import java.security.spec.ECGenParameterSpec;
 import java.security.spec.ECParameterSpec;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.DERNull;
+import org.bouncycastle.asn1.pkcs.PKCSObjectIdentifiers;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x509.AlgorithmIdentifier;
+import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
+import org.bouncycastle.util.io.pem.PemHeader;
+import org.bouncycastle.util.io.pem.PemObject;
 
 /**
  * Reads RSA and elliptic curve private keys from PEM files. The JDK reads only PKCS#8 (RFC 5958), so keys in SEC1 (RFC
  * 5915) and PKCS#1 (RFC 8017, A.1.2) format are converted first. Stateless.
  */
 public final class PrivateKeys {
-    private static final String RSA_ENCRYPTION = "1.2.840.113549.1.1.1";
-    private static final String EC_PUBLIC_KEY = "1.2.840.10045.2.1";
+    private static final String UNUSABLE =
+            "contains an unusable private key: the key is damaged or of an unsupported type; use RSA or EC (P-256, P-384 or P-521)";
     /** The curves for which TLS 1.3 has signatures (RFC 8446, 4.2.3). */
     private static final List<String> CURVES = List.of("secp256r1", "secp384r1", "secp521r1");
 
@@ -37,9 +43,9 @@ public final class PrivateKeys {
      */
     public static PrivateKey read(byte[] file) throws PemException {
         PrivateKey found = null;
-        List<Pem.Block> blocks = Pem.blocks(file);
-        for (Pem.Block block : blocks) {
-            if (!block.label().endsWith("PRIVATE KEY")) {
+        List<PemObject> blocks = Pem.blocks(file);
+        for (PemObject block : blocks) {
+            if (!block.getType().endsWith("PRIVATE KEY")) {
                 continue;
             }
             if (found != null) {
@@ -56,54 +62,45 @@ public final class PrivateKeys {
         return found;
     }
 
-    private static PrivateKey key(Pem.Block block, List<Pem.Block> blocks) throws PemException {
-        if (block.encrypted()) {
+    private static PrivateKey key(PemObject block, List<PemObject> blocks) throws PemException {
+        // In the older formats, headers describe the encryption (RFC 1421, 4.6.1.1).
+        List<?> headers = block.getHeaders();
+        if (block.getType().equals("ENCRYPTED PRIVATE KEY")
+                || headers.stream()
+                        .anyMatch(header -> ((PemHeader) header).getValue().contains("ENCRYPTED"))) {
             throw new PemException(
                     "is encrypted, and this program cannot ask for the pass phrase; decrypt the key with 'openssl pkey -in ENCRYPTED -out PLAIN', and make the result readable only by this"
                             + " service");
         }
-        return switch (block.label()) {
-            case "PRIVATE KEY" -> pkcs8(block.der());
-            case "RSA PRIVATE KEY" ->
-                pkcs8(wrapped(
-                        DerWriter.bytesOf(writer -> writer.sequence(
-                                algorithm -> algorithm.oid(RSA_ENCRYPTION).value(5, new byte[0]))),
-                        block.der()));
-            case "EC PRIVATE KEY" ->
-                pkcs8(wrapped(
-                        DerWriter.bytesOf(writer -> writer.sequence(
-                                algorithm -> algorithm.oid(EC_PUBLIC_KEY).encoded(curve(block, blocks)))),
-                        block.der()));
-            default -> throw new PemException("contains a " + block.label() + "; only RSA and EC keys are supported");
-        };
+        try {
+            return switch (block.getType()) {
+                case "PRIVATE KEY" -> pkcs8(block.getContent());
+                case "RSA PRIVATE KEY" -> pkcs8(fromPkcs1(block).getEncoded());
+                case "EC PRIVATE KEY" -> pkcs8(fromSec1(block, blocks).getEncoded());
+                default ->
+                    throw new PemException("contains a " + block.getType() + "; only RSA and EC keys are supported");
+            };
+        } catch (IOException | RuntimeException damaged) {
+            throw new PemException(UNUSABLE);
+        }
     }
 
-    /** Puts a key into a PrivateKeyInfo (RFC 5958, 2). */
-    private static byte[] wrapped(byte[] algorithm, byte[] key) {
-        return DerWriter.bytesOf(writer -> writer.sequence(
-                info -> info.integer(BigInteger.ZERO).encoded(algorithm).octetString(key)));
+    private static PrivateKeyInfo fromPkcs1(PemObject block) throws IOException {
+        return new PrivateKeyInfo(
+                new AlgorithmIdentifier(PKCSObjectIdentifiers.rsaEncryption, DERNull.INSTANCE),
+                ASN1Primitive.fromByteArray(block.getContent()));
     }
 
-    /**
-     * Returns the encoded curve from the key itself (RFC 5915, 3) or from the parameters block that OpenSSL writes
-     * before the key. Returns an empty array if neither specifies a curve.
-     */
-    private static byte[] curve(Pem.Block key, List<Pem.Block> blocks) {
-        DerReader fields = new DerReader(new DerReader(key.der())
-                .next()
-                .filter(value -> value.tag() == DerReader.SEQUENCE)
-                .map(DerReader.Value::content)
-                .orElse(new byte[0]));
-        for (Optional<DerReader.Value> field = fields.next(); field.isPresent(); field = fields.next()) {
-            if (field.get().tag() == DerReader.EXPLICIT_0) {
-                return field.get().content();
+    /** The curve is named in the key itself (RFC 5915, 3), or in a block that OpenSSL writes before the key. */
+    private static PrivateKeyInfo fromSec1(PemObject block, List<PemObject> blocks) throws IOException {
+        var key = org.bouncycastle.asn1.sec.ECPrivateKey.getInstance(block.getContent());
+        ASN1Encodable curve = key.getParametersObject();
+        for (PemObject other : blocks) {
+            if (curve == null && other.getType().equals("EC PARAMETERS")) {
+                curve = ASN1Primitive.fromByteArray(other.getContent());
             }
         }
-        return blocks.stream()
-                .filter(block -> block.label().equals("EC PARAMETERS"))
-                .map(Pem.Block::der)
-                .findFirst()
-                .orElse(new byte[0]);
+        return new PrivateKeyInfo(new AlgorithmIdentifier(X9ObjectIdentifiers.id_ecPublicKey, curve), key);
     }
 
     private static PrivateKey pkcs8(byte[] der) throws PemException {
@@ -120,8 +117,7 @@ public final class PrivateKeys {
                 throw new IllegalStateException("this JDK does not support " + algorithm + " keys", e);
             }
         }
-        throw new PemException(
-                "contains an unusable private key: the key is damaged or of an unsupported type; use RSA or EC (P-256, P-384 or P-521)");
+        throw new PemException(UNUSABLE);
     }
 
     private static boolean hasTlsCurve(ECPrivateKey key) throws GeneralSecurityException {
@@ -154,51 +150,6 @@ public final class PrivateKeys {
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
             return false;
-        }
-    }
-
-    /** A minimal sequential DER (ITU-T X.690) reader, sufficient to find the curve of a key. */
-    private static final class DerReader {
-        static final int SEQUENCE = 0x30;
-        static final int EXPLICIT_0 = 0xa0;
-
-        private final byte[] der;
-        private int at;
-
-        DerReader(byte[] der) {
-            this.der = der;
-        }
-
-        record Value(int tag, byte[] content) {}
-
-        /** Returns the next value, or empty if the input is exhausted or malformed. */
-        Optional<Value> next() {
-            if (der.length - at < 2) {
-                return Optional.empty();
-            }
-            int tag = der[at] & 0xff;
-            int length = der[at + 1] & 0xff;
-            at += 2;
-            if (length > 0x80) {
-                // In the long form, the low bits give the number of length bytes (X.690, 8.1.3.5). Three bytes are
-                // enough for any key file.
-
-                int bytes = length & 0x7f;
-                if (bytes > 3 || der.length - at < bytes) {
-                    return Optional.empty();
-                }
-                length = 0;
-                for (int i = 0; i < bytes; i++) {
-                    length = length << 8 | der[at++] & 0xff;
-                }
-            } else if (length == 0x80) {
-                return Optional.empty();
-            }
-            if (length > der.length - at) {
-                return Optional.empty();
-            }
-            at += length;
-            return Optional.of(new Value(tag, Arrays.copyOfRange(der, at - length, at)));
         }
     }
 }

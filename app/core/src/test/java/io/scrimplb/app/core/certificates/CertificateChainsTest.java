@@ -70,8 +70,7 @@ class CertificateChainsTest {
     void filesWithoutACertificateAreRefusedWithTheReason() {
         assertThatThrownBy(() -> CertificateChains.read(bytes("hello"))).hasMessageContaining("not a PEM file");
         assertThatThrownBy(() -> CertificateChains.read(bytes(issued.keyPem()))).hasMessageContaining("no certificate");
-        assertThatThrownBy(() -> CertificateChains.read(
-                        bytes(TestCertificateAuthority.pem("CERTIFICATE", new byte[] {0x30, 1}))))
+        assertThatThrownBy(() -> CertificateChains.read(bytes(Pem.block("CERTIFICATE", new byte[] {0x30, 1}))))
                 .hasMessageContaining("damaged");
         assertThatThrownBy(() -> CertificateChains.read(
                         bytes("-----BEGIN TRUSTED CERTIFICATE-----\nMAA=\n-----END TRUSTED CERTIFICATE-----\n")))

@@ -3,15 +3,15 @@ package io.scrimplb.app.core.certificates;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,13 +55,8 @@ class PrivateKeysTest {
     @Test
     void theCurveMayBeInTheBlockBeforeTheKey() throws Exception {
         ECPrivateKey key = (ECPrivateKey) PrivateKeys.read(sample("sec1.pem"));
-        byte[] scalar = new byte[32];
-        byte[] magnitude = key.getS().toByteArray();
-        int length = Math.min(32, magnitude.length);
-        System.arraycopy(magnitude, magnitude.length - length, scalar, 32 - length, length);
-        byte[] bare = DerWriter.bytesOf(
-                writer -> writer.sequence(body -> body.integer(BigInteger.ONE).octetString(scalar)));
-        String block = TestCertificateAuthority.pem("EC PRIVATE KEY", bare);
+        byte[] bare = new org.bouncycastle.asn1.sec.ECPrivateKey(256, key.getS()).getEncoded();
+        String block = Pem.block("EC PRIVATE KEY", bare);
         String parameters = text("sec1-with-parameters.pem").replaceAll("(?s)-----BEGIN EC PRIVATE.*", "");
 
         assertThat(((ECPrivateKey) PrivateKeys.read(bytes(parameters + block))).getS())
@@ -125,5 +120,21 @@ class PrivateKeysTest {
                 }
             }
         }
+    }
+
+    @Test
+    void indentedFoldedAndConcatenatedFilesAreRead() throws Exception {
+        String pem = text("sec1.pem");
+        for (String variant : List.of(
+                pem.indent(4), pem.replace('\n', ' '), text("rsa.pem").strip() + pem, "\u00ef\u00bb\u00bf" + pem)) {
+            assertThat(PrivateKeys.read(bytes(variant))).isEqualTo(PrivateKeys.read(bytes(pem)));
+        }
+    }
+
+    @Test
+    void aDeeplyNestedKeyDoesNotOverflowTheStack() {
+        String pem = Pem.block("RSA PRIVATE KEY", HexFormat.of().parseHex("3080".repeat(80_000)));
+
+        assertThatThrownBy(() -> PrivateKeys.read(bytes(pem))).isInstanceOf(PemException.class);
     }
 }

@@ -1,35 +1,24 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.membership.trust.CertificateWriter;
-import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.security.SecureRandom;
-import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
 
 /** A certificate authority for tests. */
 public final class TestCertificateAuthority {
-    private static final DateTimeFormatter TIME =
-            DateTimeFormatter.ofPattern("uuuuMMddHHmmss'Z'").withZone(ZoneOffset.UTC);
-    private static final String BASIC_CONSTRAINTS = "2.5.29.19";
-    private static final String SUBJECT_ALTERNATIVE_NAME = "2.5.29.17";
-    private static final int DNS_NAME = 0x82;
 
     private final String name;
     private final KeyPair pair;
@@ -52,7 +41,7 @@ public final class TestCertificateAuthority {
         }
 
         public String keyPem() {
-            return pem("PRIVATE KEY", pair.getPrivate().getEncoded());
+            return Pem.of(pair.getPrivate());
         }
 
         /** Replaces both files, first the chain. */
@@ -101,21 +90,7 @@ public final class TestCertificateAuthority {
     }
 
     public static String pem(X509Certificate... certificates) {
-        StringBuilder text = new StringBuilder();
-        for (X509Certificate each : certificates) {
-            try {
-                text.append(pem("CERTIFICATE", each.getEncoded()));
-            } catch (GeneralSecurityException e) {
-                throw new IllegalStateException(e);
-            }
-        }
-        return text.toString();
-    }
-
-    static String pem(String label, byte[] der) {
-        String base64 = Base64.getMimeEncoder(64, "\n".getBytes(StandardCharsets.US_ASCII))
-                .encodeToString(der);
-        return "-----BEGIN " + label + "-----\n" + base64 + "\n-----END " + label + "-----\n";
+        return Pem.of(List.of(certificates));
     }
 
     /** Replaces a file atomically. */
@@ -134,43 +109,20 @@ public final class TestCertificateAuthority {
             List<String> hosts,
             Duration left) {
         Instant now = Instant.now();
-        byte[] constraints = DerWriter.bytesOf(writer -> writer.sequence(list -> {
-            if (authority) {
-                list.bool(true);
-            }
-        }));
-        byte[] names = DerWriter.bytesOf(writer -> writer.sequence(
-                list -> hosts.forEach(host -> list.value(DNS_NAME, host.getBytes(StandardCharsets.US_ASCII)))));
-        byte[] toBeSigned = DerWriter.bytesOf(writer -> writer.sequence(body -> body.explicit(
-                        0, version -> version.integer(BigInteger.TWO))
-                .integer(new BigInteger(120, new SecureRandom()).setBit(100))
-                .sequence(algorithm -> algorithm.oid(CertificateWriter.ECDSA_SHA256))
-                .encoded(name(issuer))
-                .sequence(validity -> validity.generalizedTime(TIME.format(now.minus(Duration.ofDays(100))))
-                        .generalizedTime(TIME.format(now.plus(left))))
-                .encoded(name(subject))
-                .encoded(own.getPublic().getEncoded())
-                .explicit(
-                        3,
-                        extensions -> extensions.sequence(list -> {
-                            list.sequence(
-                                    one -> one.oid(BASIC_CONSTRAINTS).bool(true).octetString(constraints));
-                            if (!hosts.isEmpty()) {
-                                list.sequence(
-                                        one -> one.oid(SUBJECT_ALTERNATIVE_NAME).octetString(names));
-                            }
-                        }))));
-        try {
-            byte[] der = CertificateWriter.signed(issuerPair.getPrivate(), toBeSigned);
-            return (X509Certificate)
-                    CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException(e);
+        var writer = new CertificateWriter(
+                        CertificateWriter.name(issuer),
+                        CertificateWriter.name(subject),
+                        own.getPublic(),
+                        now.minus(Duration.ofDays(100)),
+                        now.plus(left))
+                .addCritical(Extension.basicConstraints, new BasicConstraints(authority));
+        if (!hosts.isEmpty()) {
+            writer.add(
+                    Extension.subjectAlternativeName,
+                    new GeneralNames(hosts.stream()
+                            .map(host -> new GeneralName(GeneralName.dNSName, host))
+                            .toArray(GeneralName[]::new)));
         }
-    }
-
-    private static byte[] name(String commonName) {
-        return DerWriter.bytesOf(writer -> writer.sequence(parts ->
-                parts.set(part -> part.sequence(one -> one.oid("2.5.4.3").utf8(commonName)))));
+        return writer.sign(issuerPair.getPrivate());
     }
 }

@@ -1,7 +1,6 @@
 package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
@@ -13,13 +12,13 @@ import io.scrimplb.testing.RefusingAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.Security;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -73,9 +72,7 @@ class PebbleOrdersIT {
                                     .doubleValue())
                     .isEqualTo(1);
             assertThat(second.received).noneMatch(text -> text.contains("PRIVATE KEY"));
-            assertThat(Set.of("org.bouncycastle.asn1.ASN1Integer", "org.bouncycastle.pkcs.PKCS10CertificationRequest"))
-                    .allSatisfy(name ->
-                            assertThatThrownBy(() -> Class.forName(name)).isInstanceOf(ClassNotFoundException.class));
+            assertThat(Security.getProvider("BC")).isNull();
         }
     }
 

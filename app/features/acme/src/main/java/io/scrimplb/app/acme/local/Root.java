@@ -8,10 +8,8 @@ import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.certificates.PrivateKeys;
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
 import io.scrimplb.membership.trust.CertificateWriter;
-import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.PublicKey;
@@ -21,9 +19,17 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Consumer;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralSubtree;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.NameConstraints;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 
 /**
  * A root certificate of the local CA, in the form in which it is saved and replicated.
@@ -51,56 +57,32 @@ record Root(String certificate, String key, long createdMillis, State state) {
     private static final Instant NOT_BEFORE = Instant.parse("2020-01-01T00:00:00Z");
     private static final Instant NOT_AFTER = Instant.parse("2099-12-31T00:00:00Z");
 
-    // The extensions and their values are defined in RFC 5280, 4.2.1.
-    private static final String SUBJECT_KEY_ID = "2.5.29.14";
-    private static final String KEY_USAGE = "2.5.29.15";
-    private static final String BASIC_CONSTRAINTS = "2.5.29.19";
-    private static final String NAME_CONSTRAINTS = "2.5.29.30";
-    private static final String AUTHORITY_KEY_ID = "2.5.29.35";
-    private static final String EXTENDED_KEY_USAGE = "2.5.29.37";
-    private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
-    private static final Set<String> CRITICAL = Set.of(KEY_USAGE, BASIC_CONSTRAINTS, NAME_CONSTRAINTS);
-    private static final byte[] USAGE_SIGN_CERTIFICATES = {0x03, 0x02, 0x02, 0x04};
-    private static final byte[] USAGE_DIGITAL_SIGNATURE = {0x03, 0x02, 0x07, (byte) 0x80};
-    private static final int KEY_ID_TAG = 0x80;
     private static final int KEY_ID_BYTES = 20;
-    private static final int IP_ADDRESS_TAG = 0x87;
 
     static Root create(Instant now) {
         KeyPair pair = P256.generate();
         byte[] keyId = keyId(pair.getPublic());
         X500Principal name = CertificateWriter.name(
                 "Scrimp LB local CA " + JdkCrypto.hex(keyId).substring(0, 8));
-        byte[] extensions = DerWriter.bytesOf(list -> {
-            add(
-                    list,
-                    BASIC_CONSTRAINTS,
-                    value -> value.sequence(ca -> ca.bool(true).integer(BigInteger.ZERO)));
-            add(list, KEY_USAGE, value -> value.encoded(USAGE_SIGN_CERTIFICATES));
-            add(list, EXTENDED_KEY_USAGE, Root::writePurpose);
-            add(list, SUBJECT_KEY_ID, value -> value.octetString(keyId));
-            add(list, NAME_CONSTRAINTS, value -> value.sequence(Root::writeNameConstraints));
-        });
-        var writer = new CertificateWriter(name, name, pair.getPublic(), NOT_BEFORE, NOT_AFTER, extensions);
+        var writer = new CertificateWriter(name, name, pair.getPublic(), NOT_BEFORE, NOT_AFTER)
+                .addCritical(Extension.basicConstraints, new BasicConstraints(0))
+                .addCritical(Extension.keyUsage, new KeyUsage(KeyUsage.keyCertSign))
+                .add(Extension.extendedKeyUsage, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+                .add(Extension.subjectKeyIdentifier, new SubjectKeyIdentifier(keyId))
+                .addCritical(Extension.nameConstraints, nameConstraints());
         String certificate = Pem.of(List.of(writer.sign(pair.getPrivate())));
         return new Root(certificate, Pem.of(pair.getPrivate()), now.toEpochMilli(), State.UNPUBLISHED);
     }
 
-    private static void writeNameConstraints(DerWriter constraints) {
-        constraints.explicit(0, permitted -> {
-            for (String domain : CertificateNames.LOCAL_DOMAINS) {
-                permitted.sequence(subtree -> subtree.value(SelfSignedCertificate.DNS_NAME, ascii(domain)));
-            }
-        });
-        // An address and a mask of zeros stand for 0.0.0.0/0 and ::/0.
-        constraints.explicit(
-                1,
-                excluded -> excluded.sequence(ipv4 -> ipv4.value(IP_ADDRESS_TAG, new byte[2 * 4]))
-                        .sequence(ipv6 -> ipv6.value(IP_ADDRESS_TAG, new byte[2 * 16])));
-    }
-
-    private static void writePurpose(DerWriter value) {
-        value.sequence(purposes -> purposes.oid(SERVER_AUTHENTICATION));
+    private static NameConstraints nameConstraints() {
+        GeneralSubtree[] permitted = CertificateNames.LOCAL_DOMAINS.stream()
+                .map(domain -> new GeneralSubtree(new GeneralName(GeneralName.dNSName, domain)))
+                .toArray(GeneralSubtree[]::new);
+        GeneralSubtree[] excluded = {
+            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, "0.0.0.0/0")),
+            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, "::/0"))
+        };
+        return new NameConstraints(permitted, excluded);
     }
 
     /**
@@ -114,38 +96,24 @@ record Root(String certificate, String key, long createdMillis, State state) {
 
     private static CertificateSpec issue(CertificateSpec own, String host, KeyPair pair, Instant now) {
         X509Certificate issuer = own.chain().get(0);
-        byte[] issuerId = keyId(issuer.getPublicKey());
-        byte[] names = SelfSignedCertificate.alternativeNames(host);
-        byte[] extensions = DerWriter.bytesOf(list -> {
-            add(list, KEY_USAGE, value -> value.encoded(USAGE_DIGITAL_SIGNATURE));
-            add(list, EXTENDED_KEY_USAGE, Root::writePurpose);
-            add(list, AUTHORITY_KEY_ID, value -> value.sequence(id -> id.value(KEY_ID_TAG, issuerId)));
-            add(list, SelfSignedCertificate.SUBJECT_ALTERNATIVE_NAME, value -> value.encoded(names));
-        });
+
         Instant start = now.minus(BACKDATING);
         var writer = new CertificateWriter(
-                issuer.getSubjectX500Principal(),
-                CertificateWriter.name("Scrimp LB local name"),
-                pair.getPublic(),
-                start,
-                start.plus(LIFETIME),
-                extensions);
+                        issuer.getSubjectX500Principal(),
+                        CertificateWriter.name("Scrimp LB local name"),
+                        pair.getPublic(),
+                        start,
+                        start.plus(LIFETIME))
+                .addCritical(Extension.keyUsage, new KeyUsage(KeyUsage.digitalSignature))
+                .add(Extension.extendedKeyUsage, new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
+                .add(Extension.authorityKeyIdentifier, new AuthorityKeyIdentifier(keyId(issuer.getPublicKey())))
+                .add(Extension.subjectAlternativeName, SelfSignedCertificate.alternativeNames(host));
         boolean wholeDomain = host.startsWith("*.") && CertificateNames.LOCAL_DOMAINS.contains(host.substring(2));
         return new CertificateSpec(
                 "local:" + host,
                 List.of(writer.sign(own.key())),
                 pair.getPrivate(),
                 wholeDomain ? Optional.of(name -> issue(own, name, pair, now)) : Optional.empty());
-    }
-
-    private static void add(DerWriter extensions, String oid, Consumer<DerWriter> value) {
-        extensions.sequence(extension -> {
-            extension.oid(oid);
-            if (CRITICAL.contains(oid)) {
-                extension.bool(true);
-            }
-            extension.octetString(DerWriter.bytesOf(value));
-        });
     }
 
     private static byte[] keyId(PublicKey key) {

@@ -2,13 +2,9 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.app.core.certificates.SelfSignedCertificate;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.membership.trust.CertificateWriter;
-import io.scrimplb.membership.trust.DerWriter;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.net.MalformedURLException;
 import java.net.ProxySelector;
 import java.net.URI;
@@ -22,7 +18,6 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -31,36 +26,26 @@ import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.AccountBuilder;
 import org.shredzone.acme4j.Identifier;
 import org.shredzone.acme4j.Login;
-import org.shredzone.acme4j.Order;
 import org.shredzone.acme4j.OrderBuilder;
 import org.shredzone.acme4j.RenewalInfo;
 import org.shredzone.acme4j.Session;
-import org.shredzone.acme4j.connector.Connection;
 import org.shredzone.acme4j.connector.NetworkSettings;
 import org.shredzone.acme4j.connector.Resource;
 import org.shredzone.acme4j.exception.AcmeException;
+import org.shredzone.acme4j.exception.AcmeProtocolException;
 import org.shredzone.acme4j.exception.AcmeUnauthorizedException;
 import org.shredzone.acme4j.provider.GenericAcmeProvider;
-import org.shredzone.acme4j.toolbox.JSONBuilder;
+import org.shredzone.acme4j.toolbox.AcmeUtils;
+import org.shredzone.acme4j.util.CSRBuilder;
 
 /**
  * An ACME client built on acme4j. Each call may block for a few minutes. Thread-safe.
- *
- * <p>To avoid a dependency on BouncyCastle, this class builds CSRs and renewal IDs (RFC 9773) itself.
  */
 final class AcmeClient {
     /** Timeout for connecting and, separately, for receiving the response headers. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     /** Timeout for an entire request and response. */
     private static final Duration LONGEST = TIMEOUT.multipliedBy(2);
-
-    /** authorityKeyIdentifier (RFC 5280, 4.2.1.1). */
-    private static final String AUTHORITY_KEY = "2.5.29.35";
-
-    /** extensionRequest (RFC 2985, 5.4.2). */
-    private static final String EXTENSION_REQUEST = "1.2.840.113549.1.9.14";
-
-    private static final int ATTRIBUTES_TAG = 0;
 
     /** The only profile with which Let's Encrypt issues certificates for IP addresses. */
     private static final String ADDRESS_PROFILE = "shortlived";
@@ -185,39 +170,11 @@ final class AcmeClient {
      * identifier and the serial number in base64url. Returns empty if the certificate has no key identifier.
      */
     static Optional<String> renewalName(X509Certificate leaf) {
-        byte[] extension = leaf.getExtensionValue(AUTHORITY_KEY);
-        if (extension == null) {
+        try {
+            return Optional.of(AcmeUtils.getRenewalUniqueIdentifier(leaf));
+        } catch (AcmeProtocolException noKeyIdentifier) {
             return Optional.empty();
         }
-        return keyIdentifier(extension).map(key -> {
-            Base64.Encoder encoder = Base64.getUrlEncoder().withoutPadding();
-            return encoder.encodeToString(key) + "."
-                    + encoder.encodeToString(leaf.getSerialNumber().toByteArray());
-        });
-    }
-
-    /**
-     * Extracts the key identifier from a DER-encoded authorityKeyIdentifier extension. The expected nesting is OCTET
-     * STRING, SEQUENCE, element {@code [0]}. Returns empty for any other layout, or if a length field takes more than
-     * one byte.
-     */
-    private static Optional<byte[]> keyIdentifier(byte[] extension) {
-        int at = 4;
-        if (extension.length < at + 2
-                || extension[0] != 0x04
-                || extension[1] < 0
-                || extension[2] != 0x30
-                || extension[3] < 0
-                || extension[at] != (byte) 0x80) {
-            return Optional.empty();
-        }
-        int length = extension[at + 1];
-        if (length <= 0 || at + 2 + length > extension.length) {
-            return Optional.empty();
-        }
-        byte[] key = new byte[length];
-        System.arraycopy(extension, at + 2, key, 0, length);
-        return Optional.of(key);
     }
 
     /**
@@ -225,31 +182,14 @@ final class AcmeClient {
      * host from the extension (RFC 8555, 7.4).
      */
     static byte[] signingRequest(String host, KeyPair pair) {
-        byte[] names = SelfSignedCertificate.alternativeNames(host);
-        byte[] info = DerWriter.bytesOf(writer -> writer.sequence(request -> request.integer(BigInteger.ZERO)
-                .sequence(noSubject -> {})
-                .encoded(pair.getPublic().getEncoded())
-                .explicit(
-                        ATTRIBUTES_TAG,
-                        attributes -> attributes.sequence(attribute -> attribute
-                                .oid(EXTENSION_REQUEST)
-                                .set(values -> values.sequence(extensions -> extensions.sequence(extension -> extension
-                                        .oid(SelfSignedCertificate.SUBJECT_ALTERNATIVE_NAME)
-                                        .octetString(names))))))));
-        return CertificateWriter.signed(pair.getPrivate(), info);
-    }
-
-    /**
-     * Submits the certificate signing request for an order. We cannot use acme4j's {@code Order.execute} for this,
-     * because compiling a call to it requires BouncyCastle, which is not among our dependencies.
-     */
-    static void finalizeOrder(Login login, Order order, byte[] signingRequest) throws AcmeException {
-        JSONBuilder claims = new JSONBuilder();
-        claims.putBase64("csr", signingRequest);
-        try (Connection connection = login.getSession().connect()) {
-            connection.sendSignedRequest(order.getFinalizeLocation(), claims, login);
+        var request = new CSRBuilder();
+        request.addIdentifier(identifier(host));
+        try {
+            request.sign(pair);
+            return request.getEncoded();
+        } catch (IOException e) {
+            throw new IllegalStateException("cannot create a signing request", e);
         }
-        order.fetch();
     }
 
     private synchronized Session session() throws IOException {

@@ -257,7 +257,8 @@ final class AcmeOrder {
             KeyPair pair = kept.orElseGet(P256::generate);
             if (!finalized) {
                 keys.put(host, url, pair);
-                AcmeClient.finalizeOrder(login, order, AcmeClient.signingRequest(host, pair));
+                order.execute(AcmeClient.signingRequest(host, pair));
+                order.fetch();
             }
             if (order.waitForCompletion(SIGNING) == Status.VALID) {
                 IssuedCertificate certificate = certificate(order, pair);

@@ -2,7 +2,6 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.membership.trust.DerWriter;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.net.Inet4Address;
 import java.net.InetAddress;
@@ -10,6 +9,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.regex.Pattern;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DEROctetString;
 
 /** An ACME challenge that all load balancers serve. Immutable. */
 sealed interface SharedChallenge {
@@ -81,8 +82,7 @@ sealed interface SharedChallenge {
 
         @Override
         public ChallengeSpec spec(Instant now) {
-            byte[] expected = DerWriter.bytesOf(
-                    writer -> writer.octetString(Base64.getDecoder().decode(digest)));
+            var expected = new DEROctetString(Base64.getDecoder().decode(digest));
             return new ChallengeSpec.TlsAlpn(
                     IpLiteral.parseHost(host).map(Alpn::reverseName).orElse(host),
                     SelfSignedCertificate.make(
@@ -91,8 +91,7 @@ sealed interface SharedChallenge {
                             host,
                             now.minus(VALID),
                             now.plus(VALID),
-                            extensions -> extensions.sequence(identifier ->
-                                    identifier.oid(ACME_IDENTIFIER).bool(true).octetString(expected))));
+                            writer -> writer.addCritical(new ASN1ObjectIdentifier(ACME_IDENTIFIER), expected)));
         }
     }
 }

@@ -7,50 +7,22 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DerWriterTest {
+class CertificateWriterTest {
     private static final ClusterSecret SECRET = ClusterSecret.generate();
     private static final KeyPair AUTHORITY_KEY = CertificateSigner.authorityKey(SECRET);
     private static final ClusterAuthority AUTHORITY = ClusterAuthority.of(AUTHORITY_KEY.getPublic());
-
-    @Test
-    void valuesAreWrittenAsX690HasThem() {
-        assertDer("0101ff", writer -> writer.bool(true));
-        assertDer("020100", writer -> writer.integer(BigInteger.ZERO));
-        assertDer("02020080", writer -> writer.integer(BigInteger.valueOf(128)));
-        assertDer("030300beef", writer -> writer.bitString(new byte[] {(byte) 0xbe, (byte) 0xef}));
-        assertDer("0402beef", writer -> writer.octetString(new byte[] {(byte) 0xbe, (byte) 0xef}));
-        assertDer("06032a0304", writer -> writer.oid("1.2.3.4"));
-        // X.690, 8.19.5
-        assertDer("0603883703", writer -> writer.oid("2.999.3"));
-        assertDer("0c02c3bc", writer -> writer.utf8("ü"));
-        assertDer("30023000", writer -> writer.sequence(inner -> inner.sequence(none -> {})));
-        assertDer("a103020100", writer -> writer.explicit(1, in -> in.integer(BigInteger.ZERO)));
-    }
-
-    @Test
-    void lengthsUseTheShortestEncoding() {
-        assertThat(header(127)).isEqualTo("047f");
-        assertThat(header(128)).isEqualTo("048180");
-        assertThat(header(255)).isEqualTo("0481ff");
-        assertThat(header(256)).isEqualTo("04820100");
-        assertThat(header(65_535)).isEqualTo("0482ffff");
-        assertThat(header(65_536)).isEqualTo("0483010000");
-    }
 
     @Test
     void jdkReadsTheCertificate() throws Exception {
@@ -98,15 +70,6 @@ class DerWriterTest {
     private static X509Certificate member(KeyPair key) {
         return new CertificateSigner(AUTHORITY.name(), AUTHORITY_KEY.getPrivate())
                 .issue(key.getPublic(), Optional.of(new GrantExtension(GrantExtension.Kind.MEMBER, Grant.FULL)));
-    }
-
-    private static void assertDer(String hex, Consumer<DerWriter> content) {
-        assertThat(HexFormat.of().formatHex(DerWriter.bytesOf(content))).isEqualTo(hex);
-    }
-
-    private static String header(int length) {
-        byte[] der = DerWriter.bytesOf(writer -> writer.octetString(new byte[length]));
-        return HexFormat.of().formatHex(der, 0, der.length - length);
     }
 
     /** The output of openssl; empty if it is not installed or fails. */
