@@ -72,7 +72,7 @@ final class PathList implements PathIndex {
     }
 
     /** Returns whether a path starts with a prefix that ends at a segment boundary, ignoring ASCII case. */
-    static boolean matchesIgnoringCase(byte[] prefix, byte[] path, int offset, int length) {
+    private static boolean matchesIgnoringCase(byte[] prefix, byte[] path, int offset, int length) {
         int size = prefix.length;
         if (size > length) {
             return false;
@@ -110,7 +110,7 @@ final class PathList implements PathIndex {
      *
      * @param beginning the bytes to look for, in lower case
      */
-    static boolean beginsWith(byte[] prefix, byte[] beginning) {
+    private static boolean beginsWith(byte[] prefix, byte[] beginning) {
         int same = 0;
         while (same < prefix.length && same < beginning.length && Ascii.lower(prefix[same]) == beginning[same]) {
             same++;

@@ -1,92 +1,62 @@
 package io.scrimplb.proxy.routing;
 
-import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.RequestPath;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hash table for a host that has many path prefixes. Matching makes one pass over the path, with a lookup at each
- * slash.
- */
+ * A hash table for a host that has many path prefixes. */
 final class PathTable implements PathIndex {
     /**
      * The routes, keyed by lower-cased path prefix. Prefixes that differ only in case share a key, but nearly every key
      * has just one route.
      */
-    private final NameHashTable<PathList> table;
+    private final Map<NameKey, PathList> table = new HashMap<>();
 
     private final List<Route> routes;
     private final int size;
-    /** Length of the longest prefix in bytes. Matching stops at this position in the path. */
-    private final int longest;
+    /** The lengths of the prefixes in bytes, longest first. */
+    private final int[] lengths;
 
     /** The keys of the table, in order. */
-    private final byte[][] sorted;
+    private final NavigableSet<NameKey> sorted;
 
     private final int rewriteReach;
 
     PathTable(Map<String, Route> byPrefix) {
-        Map<String, Map<String, Route>> spellings = new HashMap<>();
+        Map<NameKey, Map<String, Route>> spellings = new HashMap<>();
         byPrefix.forEach((prefix, route) -> spellings
-                .computeIfAbsent(key(RequestPath.bare(prefix)), first -> new HashMap<>(2))
+                .computeIfAbsent(NameKey.of(RequestPath.bare(prefix)), first -> new HashMap<>(2))
                 .put(prefix, route));
-        Map<String, PathList> lists = new HashMap<>();
-        spellings.forEach((key, alike) -> lists.put(key, PathList.of(alike)));
-        NameHashTable<PathList> none = NameHashTable.empty(key -> key.getBytes(StandardCharsets.ISO_8859_1));
-        table = none.with(lists);
+        spellings.forEach((key, sameKey) -> table.put(key, PathList.of(sameKey)));
         Set<Route> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
         distinct.addAll(byPrefix.values());
         routes = List.copyOf(distinct);
         size = byPrefix.size();
-        longest = lists.keySet().stream().mapToInt(String::length).max().orElse(0);
-        sorted = table.names();
-        Arrays.sort(sorted, Arrays::compare);
+        lengths = NameKey.lengths(table.keySet().stream());
+        sorted = new TreeSet<>(table.keySet());
         rewriteReach =
-                lists.values().stream().mapToInt(PathList::rewriteReach).max().orElse(0);
-    }
-
-    /** The bytes of a prefix in UTF-8, with ASCII letters in lower case. */
-    private static String key(String prefix) {
-        byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
-        for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = Ascii.lower(bytes[i]);
-        }
-        return new String(bytes, StandardCharsets.ISO_8859_1);
+                table.values().stream().mapToInt(PathList::rewriteReach).max().orElse(0);
     }
 
     @Override
     public @Nullable Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase) {
-        Route found = null;
-        long state = table.start();
-        for (int i = 0; i <= length && i <= longest; i++) {
-            if (i == length || path[offset + i] == '/') {
-                PathList alike = get(NameHashTable.hash(state), path, offset, i);
-                Route longer = alike == null ? null : alike.match(path, offset, i, ignoresCase);
-                found = longer == null ? found : longer;
-            }
-            if (i < length) {
-                state = table.step(state, Ascii.lower(path[offset + i]));
-            }
-        }
-        return found;
-    }
-
-    private @Nullable PathList get(int hash, byte[] path, int offset, int length) {
-        for (int away = table.next(hash, 0); away >= 0; away = table.next(hash, away + 1)) {
-            NameHashTable.Entry<PathList> entry = table.entry(hash, away);
-            if (entry.name.length == length && PathList.matchesIgnoringCase(entry.name, path, offset, length)) {
-                return entry.value;
+        for (int end : lengths) {
+            if (end == length || (end < length && path[offset + end] == '/')) {
+                PathList spellings = table.get(new NameKey(path, offset, end));
+                Route found = spellings == null ? null : spellings.match(path, offset, end, ignoresCase);
+                if (found != null) {
+                    return found;
+                }
             }
         }
         return null;
@@ -99,9 +69,9 @@ final class PathTable implements PathIndex {
 
     @Override
     public int reach(byte[] beginning) {
-        int found = Arrays.binarySearch(sorted, beginning, Arrays::compare);
-        int next = found < 0 ? -found - 1 : found;
-        return next < sorted.length && PathList.beginsWith(sorted[next], beginning) ? longest : 0;
+        var start = new NameKey(beginning, 0, beginning.length);
+        NameKey next = sorted.ceiling(start);
+        return next != null && next.startsWith(start) ? lengths[0] : 0;
     }
 
     @Override
@@ -112,10 +82,7 @@ final class PathTable implements PathIndex {
     @Override
     public Map<String, Route> byPrefix() {
         Map<String, Route> all = new HashMap<>();
-        for (byte[] key : table.names()) {
-            all.putAll(Objects.requireNonNull(table.get(new String(key, StandardCharsets.ISO_8859_1)))
-                    .byPrefix());
-        }
+        table.values().forEach(spellings -> all.putAll(spellings.byPrefix()));
         return all;
     }
 

@@ -154,7 +154,7 @@ public final class RouteTable {
         return route != null || anyHost == null ? route : anyHost.match(path, pathOffset, pathLength, ignoresCase);
     }
 
-    /** Finds the route for a request, without decoding or normalising its path. Allocates nothing. */
+    /** Finds the route for a request, without decoding or normalising its path. */
     public @Nullable Route match(RequestHead head) {
         return head.hasPath()
                 ? match(head, head.bytes, head.pathStart, head.pathEnd, PathIndex.EXACT_CASE)
@@ -186,8 +186,6 @@ public final class RouteTable {
      * Returns whether the request's path might be another spelling of a protected path. For example, {@code /ADMIN} and
      * {@code /index.php/admin} do not match a route for {@code /admin}, but an application may serve the same page. See
      * {@link RequestPath#aliases}.
-     *
-     * <p>Allocates nothing for ordinary paths.
      */
     public boolean mayResembleProtectedPath(RequestHead head) {
         if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
@@ -266,7 +264,7 @@ public final class RouteTable {
 
     /**
      * Returns whether the request's host has a route for some path other than {@code /}, so that routing depends on the
-     * path. Allocates nothing.
+     * path.
      */
     public boolean isDivided(RequestHead head) {
         PathIndex closest = hosts.closest(head.hostBytes(), head.hostOffset(), head.hostLength());
@@ -277,7 +275,7 @@ public final class RouteTable {
     /**
      * Returns whether the request's host may have access filters on some paths but not on others. An example is a host
      * with {@linkplain #isDivided separate routes} for a public {@code /} and a protected {@code /admin}. False
-     * positives are possible. Allocates nothing.
+     * positives are possible.
      */
     public boolean mayHaveProtectedPart(RequestHead head) {
         if (!isDivided(head)) {
