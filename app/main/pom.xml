@@ -141,8 +141,8 @@
                     <Implementation-Title>Scrimp LB</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                    <!-- For Netty's direct memory (see Main) and for MemorySaver. -->
-                    <Add-Opens>java.base/java.nio jdk.management/com.sun.management.internal</Add-Opens>
+                    <!-- For Netty's direct memory (see Main). -->
+                    <Add-Opens>java.base/java.nio</Add-Opens>
                     <Multi-Release>true</Multi-Release>
                   </manifestEntries>
                 </transformer>

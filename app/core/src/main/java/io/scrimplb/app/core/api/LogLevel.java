@@ -1,12 +1,10 @@
 package io.scrimplb.app.core.api;
 
 import io.scrimplb.app.core.process.Worker;
-import java.lang.reflect.Field;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,26 +13,21 @@ import org.slf4j.event.Level;
 /**
  * Temporarily changes Scrimp's log level. Libraries keep their level, because Netty would otherwise log client data.
  * Thread-safe.
- *
- * <p>SLF4J has no API for setting levels, so this class modifies slf4j-simple by reflection.
  */
 public final class LogLevel {
-    /**
-     * The prefix of slf4j-simple's log level properties. We set such a property so that loggers created later also use
-     * the new level.
-     */
-    private static final String PROPERTY = "org.slf4j.simpleLogger.log.";
-
-    private static final String OWN = "io.scrimplb";
-    private static final Logger log = LoggerFactory.getLogger(LogLevel.class);
+    private final Logger log;
 
     private final ILoggerFactory factory;
-    /** The original level of each logger. Empty while no override is active. */
-    private final Map<Logger, Integer> before = new HashMap<>();
 
     private final Worker worker = Worker.named("log-level");
     private Worker.Scheduled expiry = Worker.Scheduled.NONE;
     private Optional<Instant> end = Optional.empty();
+
+    /** A logger factory whose level can be changed. This class must also load where slf4j-simple is absent. */
+    interface Adjustable {
+        /** Overrides the configured levels, or restores them if {@code level} is null. */
+        void setOverride(@Nullable Level level);
+    }
 
     public LogLevel() {
         this(LoggerFactory.getILoggerFactory());
@@ -42,6 +35,7 @@ public final class LogLevel {
 
     LogLevel(ILoggerFactory factory) {
         this.factory = factory;
+        log = factory.getLogger(LogLevel.class.getName());
     }
 
     /** Returns the lowest level that is currently logged. */
@@ -63,27 +57,14 @@ public final class LogLevel {
      * Overrides the log level temporarily.
      *
      * @param time how long the override lasts; must be positive
-     * @return false if the logging library is not slf4j-simple, which can happen when Scrimp is embedded
+     * @return false if the logging library is not {@link AdjustableLogging}, which can happen when Scrimp is embedded
      */
     public synchronized boolean set(Level level, Duration time) {
-        Instant over = Instant.now().plus(time);
-        try {
-            for (Logger logger : loggers().values()) {
-                if (logger.getName().startsWith(OWN)) {
-                    Field field = level(logger);
-                    // Save the original level for later restoration. If an override is already active, the current
-                    // level is not the original.
-                    if (end.isEmpty()) {
-                        before.putIfAbsent(logger, field.getInt(logger));
-                    }
-                    field.setInt(logger, level.toInt());
-                }
-            }
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            log.warn("the log level cannot be changed: {}", e.toString());
+        if (!(factory instanceof Adjustable adjustable)) {
             return false;
         }
-        System.setProperty(PROPERTY + OWN, level.name());
+        adjustable.setOverride(level);
+        Instant over = Instant.now().plus(time);
         end = Optional.of(over);
         expiry.cancel();
         expiry = worker.after(time, () -> endOf(over));
@@ -108,30 +89,8 @@ public final class LogLevel {
     public synchronized void restore() {
         expiry.cancel();
         end = Optional.empty();
-        System.clearProperty(PROPERTY + OWN);
-        try {
-            int usual = before.getOrDefault(log, Level.INFO.toInt());
-            for (Logger logger : loggers().values()) {
-                if (logger.getName().startsWith(OWN)) {
-                    level(logger).setInt(logger, before.getOrDefault(logger, usual));
-                }
-            }
-        } catch (ReflectiveOperationException | RuntimeException e) {
-            log.warn("cannot restore the previous log level: {}", e.toString());
+        if (factory instanceof Adjustable adjustable) {
+            adjustable.setOverride(null);
         }
-        before.clear();
-    }
-
-    @SuppressWarnings("unchecked") // That is the type of the field.
-    private Map<String, Logger> loggers() throws ReflectiveOperationException {
-        Field map = factory.getClass().getDeclaredField("loggerMap");
-        map.setAccessible(true);
-        return (Map<String, Logger>) map.get(factory);
-    }
-
-    private static Field level(Logger logger) throws ReflectiveOperationException {
-        Field field = logger.getClass().getDeclaredField("currentLogLevel");
-        field.setAccessible(true);
-        return field;
     }
 }

@@ -6,15 +6,16 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.slf4j.ILoggerFactory;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 final class LogLevelTest {
-    private static final Logger KNOWN = LoggerFactory.getLogger("io.scrimplb.test.known");
-    private static final Logger LIBRARY = LoggerFactory.getLogger("io.netty.test");
+    private static final ILoggerFactory FACTORY = new AdjustableLogging().getLoggerFactory();
+    private static final Logger KNOWN = FACTORY.getLogger("io.scrimplb.test.known");
+    private static final Logger LIBRARY = FACTORY.getLogger("io.netty.test");
 
-    private final LogLevel level = new LogLevel();
+    private final LogLevel level = new LogLevel(FACTORY);
 
     @Test
     void aChangeConcernsAllOwnLoggersAndEndsByItself() {
@@ -24,8 +25,7 @@ final class LogLevelTest {
         assertThat(level.set(Level.TRACE, NEVER)).isTrue();
 
         assertThat(KNOWN.isTraceEnabled()).isTrue();
-        assertThat(LoggerFactory.getLogger("io.scrimplb.test.later").isTraceEnabled())
-                .isTrue();
+        assertThat(FACTORY.getLogger("io.scrimplb.test.later").isTraceEnabled()).isTrue();
         assertThat(LIBRARY.isTraceEnabled()).isEqualTo(library);
         assertThat(level.current()).isEqualTo(Level.TRACE);
         // Only now is the end near, so that it cannot come before the assertions above. The later logger sees two
@@ -33,8 +33,7 @@ final class LogLevelTest {
         level.set(Level.TRACE, Duration.ofMillis(50));
         await().until(() -> level.end().isEmpty());
         assertThat(KNOWN.isDebugEnabled()).isEqualTo(before);
-        assertThat(LoggerFactory.getLogger("io.scrimplb.test.later").isTraceEnabled())
-                .isFalse();
+        assertThat(FACTORY.getLogger("io.scrimplb.test.later").isTraceEnabled()).isFalse();
     }
 
     @Test

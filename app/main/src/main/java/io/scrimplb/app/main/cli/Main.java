@@ -1,5 +1,6 @@
 package io.scrimplb.app.main.cli;
 
+import io.scrimplb.app.core.api.AdjustableLogging;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -48,6 +49,9 @@ public final class Main {
 
     /** Sets default system properties. Must be called before any library class is loaded. */
     static void setDefaults() {
+        setDefault("slf4j.provider", AdjustableLogging.class.getName());
+        // SLF4J would otherwise announce that choice on standard error.
+        setDefault("slf4j.internal.verbosity", "WARN");
         setDefault(LEAK_DETECTION, "disabled");
         setDefault(OWN_DIRECT_MEMORY, "true");
         setDefault(FLIGHT_RECORDER_EVENTS, "false");

@@ -5,12 +5,13 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,10 +64,10 @@ public final class MemorySaver {
             TimeUnit.SECONDS.sleep(TRIM_SECONDS);
             shrinkHeap();
             while (true) {
-                command("System.trim_native_heap");
+                command("systemTrimNativeHeap");
                 TimeUnit.SECONDS.sleep(TRIM_SECONDS);
             }
-        } catch (ReflectiveOperationException | IOException | RuntimeException e) {
+        } catch (JMException | IOException | RuntimeException e) {
             log.debug("this JVM does not support releasing unused memory", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -74,11 +75,11 @@ public final class MemorySaver {
     }
 
     /** Disables C2 with a compiler directive, which has to be passed in a file. */
-    private static void excludeOptimizingCompiler() throws IOException, ReflectiveOperationException {
+    private static void excludeOptimizingCompiler() throws IOException, JMException {
         Path file = Files.createTempFile("scrimp-compiler", ".json");
         try {
             Files.writeString(file, NO_OPTIMIZING_COMPILER);
-            command("Compiler.directives_add \"" + file + "\"");
+            command("compilerDirectivesAdd", "\"" + file + "\"");
         } finally {
             Files.delete(file);
         }
@@ -92,16 +93,13 @@ public final class MemorySaver {
         System.gc();
     }
 
-    /**
-     * Runs a {@code jcmd} command. The public API would start the JMX server, which costs several megabytes, so this
-     * method calls an internal JDK class. The jar's manifest grants access to that class.
-     */
-    private static void command(String line) throws ReflectiveOperationException {
-        Class<?> commands = Class.forName("com.sun.management.internal.DiagnosticCommandImpl");
-        Method instance = commands.getDeclaredMethod("getDiagnosticCommandMBean");
-        Method execute = commands.getDeclaredMethod("executeDiagnosticCommand", String.class);
-        instance.setAccessible(true);
-        execute.setAccessible(true);
-        execute.invoke(instance.invoke(null), line);
+    /** Runs a {@code jcmd} command, given by the name of its operation in the DiagnosticCommand MBean. */
+    private static void command(String operation, String... arguments) throws JMException {
+        ManagementFactory.getPlatformMBeanServer()
+                .invoke(
+                        new ObjectName("com.sun.management:type=DiagnosticCommand"),
+                        operation,
+                        new Object[] {arguments},
+                        new String[] {String[].class.getName()});
     }
 }
