@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.DEROctetString;
 import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -78,9 +79,10 @@ record Root(String certificate, String key, long createdMillis, State state) {
         GeneralSubtree[] permitted = CertificateNames.LOCAL_DOMAINS.stream()
                 .map(domain -> new GeneralSubtree(new GeneralName(GeneralName.dNSName, domain)))
                 .toArray(GeneralSubtree[]::new);
+        // An address and a mask of zeros stand for 0.0.0.0/0 and ::/0.
         GeneralSubtree[] excluded = {
-            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, "0.0.0.0/0")),
-            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, "::/0"))
+            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, new DEROctetString(new byte[2 * 4]))),
+            new GeneralSubtree(new GeneralName(GeneralName.iPAddress, new DEROctetString(new byte[2 * 16])))
         };
         return new NameConstraints(permitted, excluded);
     }
