@@ -1,5 +1,7 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.Optional;
@@ -64,6 +66,7 @@ public record AddressRange(InetAddress network, int prefixLength) {
     }
 
     /** Returns the range in configuration syntax: {@code 10.0.0.0/24}, or {@code 10.0.0.7} for a single address. */
+    @JsonValue
     @Override
     public String toString() {
         String address = network.getHostAddress();
@@ -74,5 +77,10 @@ public record AddressRange(InetAddress network, int prefixLength) {
     private static int mask(int prefixLength, int index) {
         int kept = Math.max(0, Math.min(Byte.SIZE, prefixLength - index * Byte.SIZE));
         return 0xff << (Byte.SIZE - kept) & 0xff;
+    }
+
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    static AddressRange fromJson(String text) {
+        return parse(text).orElseThrow(() -> new IllegalArgumentException("invalid address range"));
     }
 }

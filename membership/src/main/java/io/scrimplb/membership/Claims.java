@@ -1,5 +1,7 @@
 package io.scrimplb.membership;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.net.InetAddress;
 import java.util.List;
 
@@ -17,6 +19,9 @@ import java.util.List;
 public record Claims(List<String> domains, List<PortRange> ports, List<AddressRange> addresses) {
     /** The domain that matches any host. */
     public static final String ANY_DOMAIN = "*";
+    /** Maximum length of each list in a message. */
+    public static final int MAX_ENTRIES = 64;
+
     /** No limits. */
     public static final Claims UNLIMITED = new Claims(List.of(), List.of());
 
@@ -93,5 +98,15 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
                 && domain.length() > rule.length() - 1
                 && domain.endsWith(rule.substring(1))
                 && !domain.equals(ANY_DOMAIN);
+    }
+
+    @JsonValue
+    ClaimsJson toJson() {
+        return ClaimsJson.of(this);
+    }
+
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    static Claims fromJson(ClaimsJson json) {
+        return json.toClaims();
     }
 }

@@ -1,6 +1,6 @@
 package io.scrimplb.membership;
 
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -45,7 +45,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
             String name,
             String endpoint,
             boolean error,
-            @JsonBinding.SkipInvalid Map<String, String> arguments) {
+            @Json.SkipInvalid Map<String, String> arguments) {
         public Entry {
             code = printable(code, MAX_CODE_CHARS);
             kind = printable(kind, MAX_NAME_CHARS);

@@ -5,8 +5,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonErrorText;
-import io.scrimplb.io.JsonTrees;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -45,8 +45,6 @@ public final class SeedSet {
     private static final String PORT = "port";
     private static final String UPDATED = "updated";
 
-    private static final JsonTrees JSON = new JsonTrees();
-
     private final ObjectNode root;
 
     private SeedSet(ObjectNode root) {
@@ -55,7 +53,7 @@ public final class SeedSet {
 
     /** Returns a seed object with no seeds. */
     public static SeedSet empty() {
-        ObjectNode root = JSON.createObjectNode();
+        ObjectNode root = Json.object();
         root.putArray(SEEDS);
         return new SeedSet(root);
     }
@@ -73,7 +71,7 @@ public final class SeedSet {
         }
         JsonNode node;
         try {
-            node = JSON.readTree(json);
+            node = Json.parse(json);
         } catch (JsonProcessingException e) {
             throw corrupt(location, version, "line " + lineOf(e) + ": " + JsonErrorText.text(e));
         } catch (IOException e) {
@@ -123,11 +121,7 @@ public final class SeedSet {
 
     /** Serializes the seed object as JSON. */
     public byte[] toJson() {
-        try {
-            return JSON.writeValueAsBytes(root);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write a JSON tree", e);
-        }
+        return Json.bytes(root);
     }
 
     /**
@@ -138,7 +132,7 @@ public final class SeedSet {
      */
     public SeedSet merge(Seed own, Instant now, Duration pruneAfter) {
         ObjectNode merged = root.deepCopy();
-        ArrayNode kept = JSON.createArrayNode();
+        ArrayNode kept = Json.array();
         boolean renewed = false;
         for (JsonNode entry : merged.path(SEEDS)) {
             Optional<Seed> seed = read(entry);
@@ -170,7 +164,7 @@ public final class SeedSet {
     /** Returns a copy without the given seed. */
     public SeedSet without(Seed own) {
         ObjectNode copy = root.deepCopy();
-        ArrayNode kept = JSON.createArrayNode();
+        ArrayNode kept = Json.array();
         for (JsonNode entry : copy.path(SEEDS)) {
             if (read(entry).filter(own::sameMember).isEmpty()) {
                 kept.add(entry);
@@ -219,7 +213,7 @@ public final class SeedSet {
             surplus--;
             excess -= entry.toString().length();
         }
-        ArrayNode kept = JSON.createArrayNode();
+        ArrayNode kept = Json.array();
         for (JsonNode entry : entries) {
             if (!dropped.contains(entry)) {
                 kept.add(entry);

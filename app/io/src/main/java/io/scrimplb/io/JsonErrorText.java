@@ -1,12 +1,22 @@
 package io.scrimplb.io;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.exc.InputCoercionException;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.exc.InvalidNullException;
+import com.fasterxml.jackson.databind.exc.InvalidTypeIdException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Translates a JSON syntax error into a one-line message for end users. */
+/** Translates the errors of Jackson into one-line messages for end users. */
 public final class JsonErrorText {
     /** Matches Jackson's complaint about an unexpected character, and captures that character. */
     private static final String CHARACTER = "Unexpected character \\('(.)' \\(.*?\\)\\)";
@@ -75,5 +85,58 @@ public final class JsonErrorText {
         }
         String plain = OPTION.matcher(line).replaceAll("").strip();
         return plain.isEmpty() ? "unreadable" : plain;
+    }
+
+    /** Describes why a value does not fit its type, as in {@code entries[2].name: must be a string}. */
+    static String mismatch(JsonProcessingException fault) {
+        StringBuilder path = new StringBuilder();
+        if (fault instanceof JsonMappingException mapping) {
+            mapping.getPath().forEach(step -> path.append(step(step)));
+        }
+        if (fault instanceof InvalidTypeIdException) {
+            path.append(".type");
+        }
+        return (path.isEmpty() ? "" : path.toString().replaceFirst("^\\.", "") + ": ") + reason(fault);
+    }
+
+    private static String step(JsonMappingException.Reference step) {
+        // The key of a map is untrusted text, so the entry is identified by its position.
+        if (step.getFrom() instanceof Map<?, ?> readSoFar) {
+            return "[" + readSoFar.size() + "]";
+        }
+        return step.getFieldName() == null ? "[" + step.getIndex() + "]" : "." + step.getFieldName();
+    }
+
+    private static String reason(Throwable fault) {
+        if (fault instanceof InvalidNullException) {
+            return "is missing";
+        } else if (fault instanceof InvalidTypeIdException) {
+            return "is missing or not known";
+        } else if (fault instanceof MismatchedInputException mismatch && mismatch.getTargetType() != null) {
+            return expectation(mismatch.getTargetType());
+        } else if (fault instanceof InputCoercionException) {
+            return expectation(long.class);
+        } else if (fault instanceof ValueInstantiationException
+                && fault.getCause() instanceof IllegalArgumentException refusal) {
+            return Objects.requireNonNullElse(refusal.getMessage(), "is not valid");
+        }
+        return fault.getCause() == null ? "is not valid" : reason(fault.getCause());
+    }
+
+    private static String expectation(Class<?> type) {
+        if (type.isEnum()) {
+            return "is not a known value";
+        } else if (type.isRecord() || type == ObjectNode.class || Map.class.isAssignableFrom(type)) {
+            return "must be an object";
+        } else if (Collection.class.isAssignableFrom(type)) {
+            return "must be a list";
+        }
+        return switch (type.getSimpleName()) {
+            case "String" -> "must be a string";
+            case "boolean", "Boolean" -> "must be true or false";
+            case "int", "Integer", "long", "Long" -> "must be a whole number in range";
+            case "Double", "Number" -> "must be a number";
+            default -> "is not valid";
+        };
     }
 }

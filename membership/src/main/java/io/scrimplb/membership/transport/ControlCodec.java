@@ -3,17 +3,16 @@ package io.scrimplb.membership.transport;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.netty.util.NetUtil;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -40,26 +39,21 @@ final class ControlCodec {
     private static final int NAME_CHARS = 256;
     private static final int MAX_PORT = 65_535;
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}");
-    private static final JsonBinding BINDING = JsonBinding.STANDARD
-            .with(ProtocolVersions.class, Versions.class, Versions::of, Versions::toProtocolVersions)
-            .with(ControlMessage.Self.class, MemberJson.class, MemberJson::of, MemberJson::toSelf);
 
-    private static final JsonTrees JSON = new JsonTrees(StreamReadConstraints.builder()
+    private static final ObjectReader JSON = Json.reader(StreamReadConstraints.builder()
             .maxDocumentLength(MAX_BYTES)
             .maxNestingDepth(DEPTH)
             .maxStringLength(STRING_CHARS)
             .maxNameLength(FIELD_NAME_CHARS)
-            .maxNumberLength(NUMBER_CHARS)
-            .build());
+            .maxNumberLength(NUMBER_CHARS));
 
     private ControlCodec() {}
 
     static byte[] encode(ControlMessage message) {
-        try {
-            return JSON.writeValueAsBytes(BINDING.toTree(message, ControlMessage.class));
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write a control frame", e);
-        }
+        String text = message instanceof ControlMessage.Hello hello
+                ? Json.text(HelloJson.of(hello))
+                : Json.text(message, ControlMessage.class);
+        return text.getBytes(StandardCharsets.UTF_8);
     }
 
     static ControlMessage decode(byte[] bytes, int offset, int length) throws BadFrameException {
@@ -76,10 +70,13 @@ final class ControlCodec {
             throw new BadFrameException("the control frame is not an object");
         }
         try {
-            return json.path("type").asText().equals("refused")
-                    ? BINDING.fromTree(json, Refusal.class).toMessage()
-                    : check(BINDING.fromTree(json, ControlMessage.class));
-        } catch (JsonBindingException e) {
+            return check(
+                    switch (json.path("type").asText()) {
+                        case "refused" -> Json.read(json, Refusal.class).toMessage();
+                        case "hello" -> Json.read(json, HelloJson.class).toMessage();
+                        default -> Json.read(json, ControlMessage.class);
+                    });
+        } catch (IllegalArgumentException e) {
             throw new BadFrameException("malformed control frame (" + e.getMessage() + ")");
         }
     }
@@ -118,23 +115,31 @@ final class ControlCodec {
     }
 
     /**
-     * The {@link ProtocolVersions} as sent in a connection's opening message. This JSON format must never change,
+     * A connection's opening message. This JSON format must never change,
      * because members read it before they have agreed on a version.
      */
-    private record Versions(List<Integer> versions, String stream) {
-        static Versions of(ProtocolVersions supported) {
-            return new Versions(List.of(supported.least(), supported.greatest()), supported.stream());
+    private record HelloJson(
+            String type, List<Integer> versions, String stream, String cluster, ControlMessage.Self member) {
+        static HelloJson of(ControlMessage.Hello hello) {
+            ProtocolVersions supported = hello.versions();
+            return new HelloJson(
+                    "hello",
+                    List.of(supported.least(), supported.greatest()),
+                    supported.stream(),
+                    hello.cluster(),
+                    hello.self());
         }
 
-        ProtocolVersions toProtocolVersions() {
+        ControlMessage toMessage() {
             if (versions.size() != 2 || stream.length() > FIELD_NAME_CHARS) {
                 throw new IllegalArgumentException("malformed versions");
             }
-            return new ProtocolVersions(versions.get(0), versions.get(1), stream);
+            return new ControlMessage.Hello(
+                    new ProtocolVersions(versions.get(0), versions.get(1), stream), cluster, member);
         }
     }
 
-    private record MemberJson(String id, String role, String name, String address, int port) {
+    record MemberJson(String id, String role, String name, String address, int port) {
         static MemberJson of(ControlMessage.Self self) {
             return new MemberJson(
                     self.id().toString(),

@@ -1,7 +1,8 @@
 package io.scrimplb.membership.transport;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -16,17 +17,24 @@ sealed interface ControlMessage {
      * @param id the member ID. In a cluster with a secret, the ID is verified against the member's certificate
      * @param address the advertised address
      */
-    record Self(UUID id, Role role, String name, InetSocketAddress address) {}
+    record Self(UUID id, Role role, String name, InetSocketAddress address) {
+        @JsonValue
+        ControlCodec.MemberJson toJson() {
+            return ControlCodec.MemberJson.of(this);
+        }
+
+        @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+        static Self fromJson(ControlCodec.MemberJson json) {
+            return json.toSelf();
+        }
+    }
 
     /**
      * The first message from the connecting side.
      *
      * @param versions the protocol versions that the sender supports
      */
-    record Hello(
-            @JsonUnwrapped ProtocolVersions versions,
-            String cluster,
-            @JsonProperty("member") Self self) implements ControlMessage {}
+    record Hello(ProtocolVersions versions, String cluster, Self self) implements ControlMessage {}
 
     /**
      * Accepts a connecting member's {@code Hello}.

@@ -1,6 +1,6 @@
 package io.scrimplb.membership.transport;
 
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.KebabCase;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ enum RefusalReason {
 
     /** Returns the name used in control frames. */
     String label() {
-        return JsonBinding.label(this);
+        return KebabCase.of(this);
     }
 
     /** Returns the outcome that the connecting member records for this refusal. */

@@ -5,9 +5,8 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
-import io.scrimplb.io.JsonTrees;
+import com.fasterxml.jackson.databind.ObjectReader;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
@@ -54,13 +53,12 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
     private static final Pattern DOMAIN = Pattern.compile("(?:\\*\\.)?" + LABEL + "(?:\\." + LABEL + ")*");
     private static final Pattern PORTS = Pattern.compile("([1-9][0-9]{0,4})(?:-([1-9][0-9]{0,4}))?");
 
-    private static final JsonTrees MAPPER = new JsonTrees(StreamReadConstraints.builder()
+    private static final ObjectReader MAPPER = Json.reader(StreamReadConstraints.builder()
             .maxDocumentLength(MAX_CERTIFICATE_BYTES)
             .maxNestingDepth(4)
             .maxStringLength(MAX_DOMAIN_CHARS + 1)
             .maxNameLength(32)
-            .maxNumberLength(20)
-            .build());
+            .maxNumberLength(20));
 
     /** Type of a certificate. */
     enum Kind {
@@ -126,7 +124,7 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                         texts(claims.addresses()),
                         until,
                         credential);
-        return JsonBinding.STANDARD.toText(fields);
+        return Json.text(fields);
     }
 
     private static List<String> texts(List<?> ranges) {
@@ -181,16 +179,16 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
                 throw malformed("has version " + json.path("v").intValue() + ", but this member expects version "
                         + VERSION + "; upgrade the older of the two members");
             }
-            Fields fields = JsonBinding.STANDARD.fromTree(json, Fields.class);
+            Fields fields = Json.read(json, Fields.class);
             // The parser silently drops unknown fields and null values, but we must reject them. To detect them,
             // convert the parsed object back to JSON and compare that with the input.
-            if (!MAPPER.readTree(JsonBinding.STANDARD.toText(fields)).equals(json)) {
+            if (!MAPPER.readTree(Json.text(fields)).equals(json)) {
                 throw malformed("has unknown or empty fields");
             }
             return fields;
         } catch (IOException e) {
             throw malformed("is not JSON");
-        } catch (JsonBindingException e) {
+        } catch (IllegalArgumentException e) {
             throw malformed("is not valid: " + e.getMessage());
         }
     }

@@ -2,6 +2,7 @@ package io.scrimplb.membership.wire;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.MemberDocument;
@@ -38,7 +39,8 @@ record RelayJson(
     static RelayJson read(JsonNode json) {
         WireLimits.require(
                 !json.path("address").isNull() && !json.path("credential").isNull(), "address or credential is null");
-        return WireCodec.BINDING.fromTree(json, RelayJson.class);
+        WireLimits.require(!json.path("claims").path("addresses").isNull(), "the addresses are not a list");
+        return Json.read(json, RelayJson.class);
     }
 
     WireMessage toMessage(MemberDocument announcement) {

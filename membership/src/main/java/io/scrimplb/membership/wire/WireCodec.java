@@ -3,11 +3,12 @@ package io.scrimplb.membership.wire;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonErrorText;
 import io.scrimplb.io.JsonLimits;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.MemberDocument;
@@ -26,40 +27,37 @@ public final class WireCodec {
     /** The version of the message format. Messages with any other version are ignored. */
     public static final int VERSION = 1;
 
-    static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD);
-
     // The names of applications and endpoints are only checked for being short and safe to print.
     private static final Pattern NAME = Pattern.compile("[\\w.-]{1,64}");
     private static final Pattern IDENTITY = Pattern.compile(NAME + "(?:/[\\w.:\\[\\]-]{1,100})?");
 
-    private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
+    private static final ObjectReader JSON = Json.reader(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
             .maxDocumentLength(WireLimits.MESSAGE_BYTES)
             .maxNestingDepth(WireLimits.DEPTH)
             .maxNameLength(WireLimits.FIELD_NAME_CHARS)
-            .maxNumberLength(WireLimits.NUMBER_CHARS)
-            .build());
+            .maxNumberLength(WireLimits.NUMBER_CHARS));
 
     /** Encodes a message. Does not check {@link WireLimits#MESSAGE_BYTES}. */
     public byte[] encode(WireMessage message) {
-        return bytes(toTree(message));
+        return Json.bytes(toTree(message));
     }
 
     /** Returns a message as a tree, to be included in another document. */
     public JsonNode toTree(WireMessage message) {
-        ObjectNode json = mapper.createObjectNode();
+        ObjectNode json = Json.object();
         json.put("v", VERSION);
         if (message instanceof WireMessage.Announce announce) {
-            json.put("type", "announcement").setAll(BINDING.toTree(announce.announcement()));
+            json.put("type", "announcement").setAll(Json.tree(announce.announcement()));
 
         } else if (message instanceof WireMessage.RelayedAnnouncement relayed) {
-            json.put("type", "knowledge").setAll(BINDING.toTree(relayed.announcement()));
-            json.setAll(BINDING.toTree(RelayJson.of(relayed)));
+            json.put("type", "knowledge").setAll(Json.tree(relayed.announcement()));
+            json.setAll(Json.tree(RelayJson.of(relayed)));
         } else if (message instanceof WireMessage.PeerMessage note) {
-            json.put("type", "note").setAll(BINDING.toTree(new Note(note.topic(), note.content())));
+            json.put("type", "note").setAll(Json.tree(new Note(note.topic(), note.content())));
         } else if (message instanceof WireMessage.OwnProblems own) {
-            json.put("type", "problems").setAll(BINDING.toTree(Problems.of(own.problems())));
+            json.put("type", "problems").setAll(Json.tree(Problems.of(own.problems())));
         } else {
-            json.setAll((ObjectNode) BINDING.toTree(message, WireMessage.class));
+            json.put("type", KebabCase.of(message.getClass().getSimpleName())).setAll(Json.tree(message));
         }
         return json;
     }
@@ -69,19 +67,11 @@ public final class WireCodec {
      * Returns empty if the announcement is invalid.
      */
     public Optional<WireMessage.RelayedAnnouncement> readRelayed(JsonNode json) {
-        byte[] encoded = bytes(json);
+        byte[] encoded = Json.bytes(json);
         return decode(encoded, 0, encoded.length) instanceof DecodedMessage.Understood understood
                         && understood.message() instanceof WireMessage.RelayedAnnouncement relayed
                 ? Optional.of(relayed)
                 : Optional.empty();
-    }
-
-    private byte[] bytes(JsonNode json) {
-        try {
-            return mapper.writeValueAsBytes(json);
-        } catch (JsonProcessingException e) {
-            throw new IllegalStateException("cannot write a message: " + e.getOriginalMessage(), e);
-        }
     }
 
     /** Decodes a message from another member. */
@@ -91,7 +81,7 @@ public final class WireCodec {
         }
         JsonNode json;
         try {
-            json = mapper.readTree(bytes, offset, length);
+            json = JSON.readTree(bytes, offset, length);
         } catch (JsonProcessingException e) {
             return new DecodedMessage.Malformed(WireLimits.printable("it is not JSON: " + JsonErrorText.text(e), 65));
         } catch (IOException e) {
@@ -121,22 +111,20 @@ public final class WireCodec {
      */
     private DecodedMessage decode(String type, JsonNode json) {
         return switch (type) {
-            case "announcement" ->
-                DecodedMessage.of(new WireMessage.Announce(BINDING.fromTree(json, MemberDocument.class)));
+            case "announcement" -> DecodedMessage.of(new WireMessage.Announce(Json.read(json, MemberDocument.class)));
             case "knowledge" ->
-                DecodedMessage.of(RelayJson.read(json).toMessage(BINDING.fromTree(json, MemberDocument.class)));
-            case "query" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Query.class));
-            case "unchanged" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Unchanged.class));
-            case "note" -> DecodedMessage.of(BINDING.fromTree(json, Note.class).toMessage());
+                DecodedMessage.of(RelayJson.read(json).toMessage(Json.read(json, MemberDocument.class)));
+            case "query" -> DecodedMessage.of(Json.read(json, WireMessage.Query.class));
+            case "unchanged" -> DecodedMessage.of(Json.read(json, WireMessage.Unchanged.class));
+            case "note" -> DecodedMessage.of(Json.read(json, Note.class).toMessage());
             case "report" ->
                 DecodedMessage.of(WireMessage.Report.of(
-                        BINDING.fromTree(json, WireMessage.Report.class).problems()));
-            case "problems" ->
-                DecodedMessage.of(BINDING.fromTree(json, Problems.class).toMessage());
+                        Json.read(json, WireMessage.Report.class).problems()));
+            case "problems" -> DecodedMessage.of(Json.read(json, Problems.class).toMessage());
             case "condition" -> readCondition(json);
             case "progress" -> readProgress(json);
-            case "ask" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Ask.class));
-            case "answer" -> DecodedMessage.of(BINDING.fromTree(json, WireMessage.Answer.class));
+            case "ask" -> DecodedMessage.of(Json.read(json, WireMessage.Ask.class));
+            case "answer" -> DecodedMessage.of(Json.read(json, WireMessage.Answer.class));
             default -> new DecodedMessage.Unknown();
         };
     }
@@ -144,7 +132,7 @@ public final class WireCodec {
     private static DecodedMessage readCondition(JsonNode json) {
         checkSizes(json, "not-ready");
         checkSizes(json.path("drain"), "applications", "holds");
-        WireMessage.Condition message = BINDING.fromTree(json, WireMessage.Condition.class);
+        WireMessage.Condition message = Json.read(json, WireMessage.Condition.class);
         WireLimits.require(message.sequence() > 0, "sequence is not positive");
         checkIdentities("not-ready", message.condition().notReady());
         DrainRequest drain = message.condition().drain().orElse(null);
@@ -161,7 +149,7 @@ public final class WireCodec {
         for (JsonNode usage : json.path("usage")) {
             checkSizes(usage, "versions");
         }
-        WireMessage.Progress message = BINDING.fromTree(json, WireMessage.Progress.class);
+        WireMessage.Progress message = Json.read(json, WireMessage.Progress.class);
         DrainProgress progress = message.progress();
         WireLimits.require(progress.number() > 0, "number is not positive");
         checkIdentities("needed", progress.needed());

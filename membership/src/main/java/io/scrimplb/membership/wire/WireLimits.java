@@ -23,14 +23,7 @@ public final class WireLimits {
     public static final int NUMBER_CHARS = 24;
     /** Maximum number of endpoints that a condition or a progress report names.  */
     public static final int APPLICATIONS = 5_000;
-    /** Maximum length of a domain name (RFC 1035, 2.3.4). */
-    public static final int DOMAIN_CHARS = 253;
 
-    /**
-     * Maximum length of each list in a join token: domains, port ranges and address ranges. Member certificates have
-     * the same limit.
-     */
-    public static final int CLAIMS = 64;
     /** Maximum number of lines in a report to a backend. */
     public static final int REPORT_LINES = 20;
     /** Maximum length of a line in a report. */

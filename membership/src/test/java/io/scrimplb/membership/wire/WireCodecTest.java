@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.DrainProgress;
@@ -99,10 +99,10 @@ class WireCodecTest {
     @ParameterizedTest
     @MethodSource("messagesOfAllTypes")
     void fieldsOfALaterVersionAreIgnoredInEveryObject(WireMessage message) throws IOException {
-        JsonNode json = new JsonTrees().readTree(codec.encode(message));
+        JsonNode json = Json.parse(codec.encode(message));
         addUnknownField(json, "");
 
-        assertThat(decode(new JsonTrees().text(json))).isEqualTo(DecodedMessage.of(message));
+        assertThat(decode(Json.text(json))).isEqualTo(DecodedMessage.of(message));
     }
 
     private static void addUnknownField(JsonNode json, String name) {
@@ -225,8 +225,8 @@ class WireCodecTest {
 
     @Test
     void numberOfClaimsIsLimited() {
-        String many = "\"a.example.com\",".repeat(WireLimits.CLAIMS) + "\"b.example.com\"";
-        String ports = "\"80\",".repeat(WireLimits.CLAIMS) + "\"81\"";
+        String many = "\"a.example.com\",".repeat(Claims.MAX_ENTRIES) + "\"b.example.com\"";
+        String ports = "\"80\",".repeat(Claims.MAX_ENTRIES) + "\"81\"";
 
         refused(knowledge(",\"claims\":{\"domains\":[" + many + "],\"ports\":[]}"));
         refused(knowledge(",\"claims\":{\"domains\":[],\"ports\":[" + ports + "]}"));
@@ -309,13 +309,13 @@ class WireCodecTest {
     private static Claims longestClaims() {
         String tail = ("." + "x".repeat(60)).repeat(4);
         return new Claims(
-                IntStream.range(0, WireLimits.CLAIMS)
+                IntStream.range(0, Claims.MAX_ENTRIES)
                         .mapToObj(i -> ("a" + i + tail).substring(0, 245))
                         .toList(),
-                IntStream.range(0, WireLimits.CLAIMS)
+                IntStream.range(0, Claims.MAX_ENTRIES)
                         .mapToObj(i -> new PortRange(10_000 + i, 60_000 + i))
                         .toList(),
-                IntStream.range(0, WireLimits.CLAIMS)
+                IntStream.range(0, Claims.MAX_ENTRIES)
                         .mapToObj(i -> range("ffff:ffff:ffff:ffff:ffff:ffff:ffff:f" + (100 + i) + "/127"))
                         .toList());
     }

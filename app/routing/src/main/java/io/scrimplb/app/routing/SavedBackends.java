@@ -12,15 +12,13 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -54,9 +52,8 @@ public final class SavedBackends {
     /** Maximum total size of the saved announcements, in UTF-8 bytes. Backends that do not fit are omitted. */
     private static final int MAX_CHARS = 3 << 20;
 
-    private static final JsonBinding BINDING = JsonBinding.STANDARD.withZeroForAbsent();
-
     /** @param cluster the text of a {@link ClusterMark} */
+    @Json.EmptyIfMissing
     private record Document(String cluster, Instant written, List<Entry> backends) {}
 
     /**
@@ -68,6 +65,7 @@ public final class SavedBackends {
      * @param own false in newly written files. Older files also stored the load balancer's own applications, and marked
      *     that entry with true
      */
+    @Json.EmptyIfMissing
     private record Entry(
             @Nullable Instant lastSeen,
             String name,
@@ -81,7 +79,6 @@ public final class SavedBackends {
     private final ClusterMark cluster;
     private final Clock clock;
     private final WireCodec codec = new WireCodec();
-    private final JsonTrees mapper = new JsonTrees();
 
     /**
      * The most recent list passed to {@link #keep}, or null before the first call. While it is null, the file from the
@@ -110,7 +107,7 @@ public final class SavedBackends {
      */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {
-            Document document = BINDING.fromText(text, Document.class);
+            Document document = Json.read(text, Document.class);
             return backends(document, Duration.between(document.written(), clock.instant()));
         });
     }
@@ -147,7 +144,7 @@ public final class SavedBackends {
             Member member = backend.member();
             JsonNode told = codec.toTree(new WireMessage.RelayedAnnouncement(
                     member.id(), AnnouncementCodec.encode(backend.announcement()), backend.facts()));
-            int size = mapper.text(told).getBytes(StandardCharsets.UTF_8).length;
+            int size = Json.bytes(told).length;
             if (size <= room) {
                 room -= size;
                 String address = member.address().getAddress().getHostAddress();
@@ -161,11 +158,11 @@ public final class SavedBackends {
                         false));
             }
         }
-        return BINDING.toText(new Document(cluster.text(), now, entries));
+        return Json.text(new Document(cluster.text(), now, entries));
     }
 
     private List<SavedBackend> parse(String text) {
-        Document document = BINDING.fromText(text, Document.class);
+        Document document = Json.read(text, Document.class);
         wereNone = document.backends().stream().allMatch(Entry::own);
         String mark = document.cluster();
         if (!cluster.isSameCluster(mark) || document.written().plus(MAX_AGE).isBefore(clock.instant())) {

@@ -3,7 +3,7 @@ package io.scrimplb.app.core.admin;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +28,6 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
     public static final String LOCAL = "local";
 
     private static final Pattern NAME = Pattern.compile("[\\p{L}\\p{N}][\\p{L}\\p{N}._@+-]{0,63}");
-    private static final JsonTrees JSON = new JsonTrees();
 
     /**
      * Validates the name.
@@ -59,7 +58,7 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
      * {"name":"alice","role":"announcer","expires":1797600000,"domains":"*.example.com","ports":"443"}}.
      */
     byte[] toJson() {
-        ObjectNode json = JSON.createObjectNode();
+        ObjectNode json = Json.object();
         json.put("name", name).put("role", access.role()).put("expires", expires.getEpochSecond());
         put(json, "domains", claims.domains());
         put(json, "ports", claims.ports());
@@ -83,7 +82,7 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
      * @throws IOException if the input is invalid or has an unknown field
      */
     static ApiToken fromJson(byte[] bytes) throws IOException {
-        JsonNode json = JSON.readTree(bytes);
+        JsonNode json = Json.parse(bytes);
         List<String> known = List.of("name", "role", "expires", "domains", "ports", "addresses", "session");
         for (String field : (Iterable<String>) json::fieldNames) {
             if (!known.contains(field)) {

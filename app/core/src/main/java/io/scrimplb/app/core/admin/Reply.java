@@ -1,14 +1,12 @@
 package io.scrimplb.app.core.admin;
 
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
 /** A complete response. Immutable. */
 public final class Reply implements HandlerResult {
-    private static final JsonTrees JSON = new JsonTrees();
 
     public static final Reply BUSY =
             text(503, "too many requests are waiting; try again later").with("Retry-After", "1");
@@ -50,16 +48,12 @@ public final class Reply implements HandlerResult {
      *     bytecode verifier then loads fewer classes
      */
     public static Reply json(int status, Object body) {
-        return json(status, jsonText(body).getBytes(StandardCharsets.UTF_8));
+        return json(status, Json.bytes(body));
     }
 
     /** Like {@link #json(int, Object)}, but appends a newline for display in a terminal. */
     public static Reply jsonLine(int status, Object body) {
-        return json(status, (jsonText(body) + "\n").getBytes(StandardCharsets.UTF_8));
-    }
-
-    private static String jsonText(Object body) {
-        return JSON.text(JsonBinding.STANDARD.toTree(body, Object.class));
+        return json(status, (Json.text(body) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
     /**

@@ -17,7 +17,7 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -126,10 +126,7 @@ public final class ConfigResources {
         status.following()
                 .ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT))
                         .put("serial", following.serial()));
-        json.set(
-                "load-balancers",
-                JsonBinding.STANDARD.toTree(
-                        new LoadBalancers(roster.present(), roster.away(), roster.unaccounted()), LoadBalancers.class));
+        json.set("load-balancers", Json.tree(new LoadBalancers(roster.present(), roster.away(), roster.unaccounted())));
         status.problems().stream().map(Problem::details).forEach(json.putArray("problems")::add);
         return Reply.jsonLine(200, json);
     }

@@ -15,12 +15,12 @@ import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.IssuedCredential;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.SecretException;
-import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.Seed;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,8 +57,7 @@ public final class CredentialResources {
      *
      * @param kind {@code token}, {@code invitation}, {@code link} or {@code session}
      */
-    public record Token(
-            String id, String name, String kind, String role, Optional<Instant> expires, ClaimsJson.Texts limits) {}
+    public record Token(String id, String name, String kind, String role, Optional<Instant> expires, Claims limits) {}
 
     /**
      * The response for a new invitation.
@@ -79,7 +78,6 @@ public final class CredentialResources {
 
     private final AccessControl access;
     private final Supplier<LoadedConfig> loaded;
-    private final JsonTrees json = new JsonTrees();
 
     private CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
         this.access = access;
@@ -104,7 +102,7 @@ public final class CredentialResources {
     private Resource post(String path, Change change) {
         return new Resource("POST", path, Access.OPERATE, request -> {
             try {
-                JsonNode body = request.body().length == 0 ? json.createObjectNode() : json.readTree(request.body());
+                JsonNode body = request.body().length == 0 ? Json.object() : Json.parse(request.body());
                 return change.make(request.caller(), body).get(WAIT_SECONDS, TimeUnit.SECONDS);
             } catch (JsonProcessingException e) {
                 return Reply.text(400, "the body is not JSON");
@@ -153,13 +151,7 @@ public final class CredentialResources {
                 case SESSION -> "session";
                 default -> "token";
             };
-            tokens.add(new Token(
-                    issued.id(),
-                    issued.name(),
-                    kind,
-                    issued.role(),
-                    issued.expires(),
-                    ClaimsJson.texts(issued.claims())));
+            tokens.add(new Token(issued.id(), issued.name(), kind, issued.role(), issued.expires(), issued.claims()));
         }
         return Reply.jsonLine(200, new Tokens(tokens));
     }
@@ -264,9 +256,8 @@ public final class CredentialResources {
             listed = access.register(JoinToken.parse(text), body.path("name").asText());
         }
         return listed.thenApply(replication -> replication
-                .map(stored -> ReplicatedReply.of(stored, json.createObjectNode()))
-                .orElseGet(() ->
-                        Reply.jsonLine(200, json.createObjectNode().put("message", "the token is already listed"))));
+                .map(stored -> ReplicatedReply.of(stored, Json.object()))
+                .orElseGet(() -> Reply.jsonLine(200, Json.object().put("message", "the token is already listed"))));
     }
 
     private CompletableFuture<Reply> revoke(Caller caller, JsonNode body) {
@@ -281,6 +272,6 @@ public final class CredentialResources {
     }
 
     private CompletableFuture<Reply> rotate() {
-        return access.rotate().thenApply(replication -> ReplicatedReply.of(replication, json.createObjectNode()));
+        return access.rotate().thenApply(replication -> ReplicatedReply.of(replication, Json.object()));
     }
 }

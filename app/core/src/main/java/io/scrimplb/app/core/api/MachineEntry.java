@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.membership.wire.ClaimsJson;
+import io.scrimplb.membership.Claims;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -23,7 +23,7 @@ public record MachineEntry(
         String state,
         Optional<String> address,
         Optional<String> ipAddress,
-        ClaimsJson.Texts limits,
+        Claims limits,
         String host,
         boolean self,
         String service,

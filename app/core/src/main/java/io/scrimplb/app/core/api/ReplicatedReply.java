@@ -3,7 +3,7 @@ package io.scrimplb.app.core.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Map;
 
@@ -19,15 +19,15 @@ public record ReplicatedReply(String message, boolean provisional, List<String> 
      * 200, or 202 if too few load balancers have stored the change so far. If none has stored it, the response
      * is an error in plain text.
      *
-     * @param body a record or an {@code ObjectNode}. An {@code ObjectNode} is modified in place
+     * @param body a record or an {@code ObjectNode}
      */
     public static Reply of(Replication replication, Object body) {
         if (replication.isUnsaved()) {
             return unsaved(replication);
         }
-        ObjectNode json = (ObjectNode) JsonBinding.STANDARD.toTree(body, Object.class);
+        ObjectNode json = Json.tree(body);
         List<String> savedOn = replication.on().stream().sorted().toList();
-        json.setAll(JsonBinding.STANDARD.toTree(new ReplicatedReply(
+        json.setAll(Json.tree(new ReplicatedReply(
                 replication.message(), replication.isProvisional(), savedOn, replication.missing())));
         return Reply.jsonLine(replication.isProvisional() ? 202 : 200, json);
     }

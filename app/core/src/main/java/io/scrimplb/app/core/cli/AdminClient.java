@@ -2,11 +2,14 @@ package io.scrimplb.app.core.cli;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.BoundedHttpClient;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -66,7 +69,12 @@ public final class AdminClient {
      */
     public record Reply(int status, String body, boolean lacksSocket) {
 
-        private static final JsonTrees JSON = new JsonTrees().withTextFilter(QuotedText::printable);
+        private static final ObjectReader JSON = Json.reader().with(new JsonNodeFactory() {
+            @Override
+            public TextNode textNode(String text) {
+                return super.textNode(QuotedText.printable(text));
+            }
+        });
 
         public boolean ok() {
             return status == HttpURLConnection.HTTP_OK || status == HttpURLConnection.HTTP_ACCEPTED;

@@ -6,8 +6,7 @@ import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -136,8 +135,8 @@ public final class ProcessApi {
      */
     public static <T> T bind(JsonNode response, Class<T> type) {
         try {
-            return JsonBinding.STANDARD.fromTree(response, type);
-        } catch (JsonBindingException e) {
+            return Json.read(response, type);
+        } catch (IllegalArgumentException e) {
             throw new CommandFailure("cannot read the response of the running process (" + e.getMessage()
                     + "); check that the process has the same version as this command");
         }

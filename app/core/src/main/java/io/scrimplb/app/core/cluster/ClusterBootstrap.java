@@ -11,7 +11,7 @@ import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -125,8 +125,7 @@ public final class ClusterBootstrap {
         try {
             // Each run saves a hash of its cluster name and secret. No secret is configured now, so a matching hash
             // means that the previous run had none either.
-            String mark = new JsonTrees()
-                    .readTree(files.read("backends.json").orElse("{}"))
+            String mark = Json.parse(files.read("backends.json").orElse("{}"))
                     .path("cluster")
                     .asText();
             return loaded.file().isPresent()

@@ -3,16 +3,15 @@ package io.scrimplb.app.core.cluster;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.io.JsonBindingException;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.EnrollmentClient;
 import io.scrimplb.membership.trust.MachineKey;
+import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.membership.trust.TrustException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param publicKey the machine's public key
  * @param proof shows that the machine has the matching private key; see {@link MachineKey#proofFor}
  */
+@Json.EmptyIfMissing
 public record Enrollment(
         Role role, String host, @JsonProperty("key") String publicKey, String proof) {
     private static final int MAX_HOST_CHARS = 64;
@@ -46,7 +46,7 @@ public record Enrollment(
         }
 
         public byte[] toAnswer() {
-            return bytes(new Refusal(getMessage()));
+            return Json.bytes(new Refusal(getMessage()));
         }
     }
 
@@ -75,7 +75,21 @@ public record Enrollment(
             Set<String> revoked) {
 
         public byte[] toBytes() {
-            return bytes(this);
+            return Json.bytes(new AnswerJson(
+                    cluster,
+                    name,
+                    certificate,
+                    secrets.stream().map(ClusterSecret::reveal).toList(),
+                    revoked));
+        }
+    }
+
+    /** An {@link Answer} with its secrets in plain text. */
+    @Json.EmptyIfMissing
+    private record AnswerJson(
+            String cluster, String name, Optional<byte[]> certificate, List<String> secrets, Set<String> revoked) {
+        Answer toAnswer() throws SecretException {
+            return new Answer(cluster, name, certificate, SavedCredential.parseSecrets(secrets), revoked);
         }
     }
 
@@ -86,8 +100,8 @@ public record Enrollment(
      */
     public static Enrollment parse(byte[] request) throws RefusedException {
         try {
-            return SavedCredential.BINDING.fromTree(new JsonTrees().readTree(request), Enrollment.class);
-        } catch (IOException | IllegalArgumentException e) {
+            return Json.read(request, Enrollment.class);
+        } catch (IllegalArgumentException e) {
             throw new RefusedException(
                     "the load balancer cannot read the request; upgrade the older of the two machines");
         }
@@ -107,20 +121,15 @@ public record Enrollment(
     static Answer ask(InetSocketAddress address, EnrollmentClient client, Role role, String host, MachineKey key)
             throws IOException, TrustException, RefusedException {
         Enrollment request = new Enrollment(role, host, key.publicKey(), key.proofFor(client.id()));
-        JsonNode json = new JsonTrees().readTree(client.ask(address, bytes(request)));
+        JsonNode json = Json.parse(client.ask(address, Json.bytes(request)));
         try {
-            String refused =
-                    SavedCredential.BINDING.fromTree(json, Refusal.class).refused();
+            String refused = Json.read(json, Refusal.class).refused();
             if (refused != null) {
                 throw new RefusedException(QuotedText.printable(refused));
             }
-            return SavedCredential.BINDING.fromTree(json, Answer.class);
-        } catch (JsonBindingException e) {
+            return Json.read(json, AnswerJson.class).toAnswer();
+        } catch (SecretException | IllegalArgumentException e) {
             throw new IOException("the response is malformed");
         }
-    }
-
-    private static byte[] bytes(Record message) {
-        return SavedCredential.BINDING.toText(message).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -1,21 +1,22 @@
 package io.scrimplb.app.core.cluster;
 
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.MachineKey;
+import io.scrimplb.membership.trust.SecretException;
 import io.scrimplb.seed.Seed;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.IdentityHashMap;
@@ -46,20 +47,24 @@ record SavedCredential(
         List<ClusterSecret> secrets,
         Optional<JoinToken> token,
         Optional<MachineKey> key,
-        @JsonProperty("load-balancers") List<Seed> addresses,
+        List<Seed> addresses,
         Optional<Seed> local) {
 
     static final String GENERATED = "own";
 
     private static final String ENDING = ".json";
 
-    /** A JSON binding that writes secrets and keys in plain text. */
-    static final JsonBinding BINDING = JsonBinding.STANDARD
-            .withZeroForAbsent()
-            .with(ClusterSecret.class, String.class, ClusterSecret::reveal, text -> ClusterSecret.parse(text, true))
-            .with(JoinToken.class, String.class, JoinToken::reveal, JoinToken::parse)
-            .with(MachineKey.class, String.class, MachineKey::reveal, MachineKey::parse)
-            .with(Seed.class, String.class, Seed::hostPort, text -> Seed.parse(text, Seed.DEFAULT_PORT));
+    /** The content of the file, with secrets and keys in plain text. */
+    @Json.EmptyIfMissing
+    private record Stored(
+            String origin,
+            String cluster,
+            String name,
+            List<String> secrets,
+            Optional<String> token,
+            Optional<String> key,
+            List<String> loadBalancers,
+            Optional<String> local) {}
 
     /** Creates an empty credential. */
     static SavedCredential of(String origin, String cluster) {
@@ -147,7 +152,7 @@ record SavedCredential(
             return written.keySet().stream()
                     .sorted(Comparator.comparing(written::get, Comparator.reverseOrder()))
                     .toList();
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | SecretException | IllegalArgumentException e) {
             // Omit the parser's message, because it may quote a key.
             String why = e instanceof FileSystemException io ? "cannot be read: " + IoErrorText.text(io) : "is damaged";
             throw new StartException(
@@ -156,17 +161,47 @@ record SavedCredential(
         }
     }
 
-    private static SavedCredential parse(String text) throws IOException {
-        SavedCredential saved = BINDING.fromText(text, SavedCredential.class);
+    private static SavedCredential parse(String text) throws IOException, SecretException {
+        Stored saved = Json.read(text, Stored.class);
         if (!saved.origin().matches("[0-9a-z]+")) {
             throw new IOException("no origin");
         }
-        return saved;
+        return new SavedCredential(
+                saved.origin(),
+                saved.cluster(),
+                saved.name(),
+                parseSecrets(saved.secrets()),
+                saved.token().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(JoinToken.parse(saved.token().get())),
+                saved.key().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(MachineKey.parse(saved.key().get())),
+                saved.loadBalancers().stream()
+                        .map(address -> Seed.parse(address, Seed.DEFAULT_PORT))
+                        .toList(),
+                saved.local().map(address -> Seed.parse(address, Seed.DEFAULT_PORT)));
+    }
+
+    static List<ClusterSecret> parseSecrets(List<String> texts) throws SecretException {
+        List<ClusterSecret> secrets = new ArrayList<>();
+        for (String text : texts) {
+            secrets.add(ClusterSecret.parse(text, true));
+        }
+        return List.copyOf(secrets);
     }
 
     /** Writes the credential durably to disk. */
     void write(StateDirectory directory) throws IOException {
-        String text = BINDING.toText(this);
+        String text = Json.text(new Stored(
+                origin,
+                cluster,
+                name,
+                secrets.stream().map(ClusterSecret::reveal).toList(),
+                token.map(JoinToken::reveal),
+                key.map(MachineKey::reveal),
+                addresses.stream().map(Seed::hostPort).toList(),
+                local.map(Seed::hostPort)));
         try {
             // The directory may hold several credential files, and startup prefers the most recently modified one. So
             // write this file even if its content is unchanged.

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.io.BoundedHttpClient;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -35,7 +35,6 @@ public final class JsonApi {
     }
 
     private final BoundedHttpClient http = BoundedHttpClient.remote();
-    private final JsonTrees json = new JsonTrees();
     private final URI base;
     private final String token;
 
@@ -50,7 +49,7 @@ public final class JsonApi {
     }
 
     ObjectNode object() {
-        return json.createObjectNode();
+        return Json.object();
     }
 
     /**
@@ -71,7 +70,7 @@ public final class JsonApi {
                         method,
                         body == null
                                 ? HttpRequest.BodyPublishers.noBody()
-                                : HttpRequest.BodyPublishers.ofString(json.text(body)))
+                                : HttpRequest.BodyPublishers.ofString(Json.text(body)))
                 .build());
         JsonNode answer = parse(reply.body());
         if (reply.status() / 100 != 2) {
@@ -83,7 +82,7 @@ public final class JsonApi {
 
     private JsonNode parse(byte[] body) throws IOException {
         try {
-            return json.readTree(body);
+            return Json.parse(body);
         } catch (JsonProcessingException e) {
             return MissingNode.getInstance();
         }

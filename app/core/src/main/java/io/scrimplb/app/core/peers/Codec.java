@@ -1,8 +1,6 @@
 package io.scrimplb.app.core.peers;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,24 +17,15 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
     /** The codec for plain text messages. */
     public static final Codec<String> TEXT = new Codec<>(text -> text, text -> text);
 
-    private static final JsonTrees JSON = new JsonTrees();
-
     /** Returns a JSON codec for a record type, or for a sealed interface implemented by records. */
     public static <M> Codec<M> of(Class<M> type) {
-        return of(JsonBinding.STANDARD, type);
-    }
-
-    /** Returns a JSON codec that uses a custom binding, for types that the standard binding cannot convert. */
-    public static <M> Codec<M> of(JsonBinding binding, Class<M> type) {
-        return json(message -> binding.toTree(message, type), json -> binding.fromTree(json, type));
+        return new Codec<>(message -> Json.text(message, type), text -> Json.read(text, type));
     }
 
     /**
-     * Returns a codec that converts messages through JSON trees. Any exception from the reader marks the message as
-     * invalid.
-     */
-    public static <M> Codec<M> json(Function<M, JsonNode> writer, Function<JsonNode, M> reader) {
-        return new Codec<>(message -> JSON.text(writer.apply(message)), text -> reader.apply(JSON.readTree(text)));
+     * Returns a codec for another type, which is sent as this one. Any exception from the reader marks the message as invalid. */
+    public <T> Codec<T> map(Function<T, M> writer, Function<M, T> reader) {
+        return new Codec<>(writer.andThen(encoder), text -> reader.apply(decoder.decode(text)));
     }
 
     /** Returns a codec for lists, with one element per line. The text of an element must not contain a line break. */

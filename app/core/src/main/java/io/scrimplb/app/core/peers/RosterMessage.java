@@ -4,7 +4,8 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.scrimplb.io.JsonBinding;
+import com.fasterxml.jackson.databind.EnumNamingStrategies.UpperSnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -22,8 +23,7 @@ record RosterMessage(
         @JsonProperty("drain") @JsonInclude(NON_DEFAULT) long drainMillis,
 
         @JsonProperty("load-balancers") List<Entry> entries) {
-    static final Codec<RosterMessage> CODEC = Codec.of(
-            JsonBinding.STANDARD.with(State.class, String.class, State::name, State::valueOf), RosterMessage.class);
+    static final Codec<RosterMessage> CODEC = Codec.of(RosterMessage.class);
 
     private static final int MAX_TEXT_CHARS = 200;
     private static final Pattern CONTROL_CHARACTER = Pattern.compile("\\p{Cntrl}");
@@ -36,6 +36,7 @@ record RosterMessage(
      * The state of a load balancer. The constants are in ascending order of precedence. For example, if two entries are
      * equally recent, {@code STOPPED} overrides {@code ACTIVE}.
      */
+    @EnumNaming(UpperSnakeCaseStrategy.class)
     enum State {
         /** The load balancer is running, or has disappeared without notice. */
         ACTIVE,

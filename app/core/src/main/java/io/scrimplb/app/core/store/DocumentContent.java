@@ -5,9 +5,9 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonErrorText;
 import io.scrimplb.io.JsonLimits;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,8 @@ public final class DocumentContent {
     /** Maximum nesting depth of a document, so that recursive code cannot overflow the stack. */
     private static final int MAX_DEPTH = 50;
 
-    private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
+    private static final ObjectReader JSON = Json.reader()
+            .with(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     // Disable Jackson's field name cache. It would retain the keys of all parsed documents, including
                     // rejected documents.
@@ -32,10 +33,7 @@ public final class DocumentContent {
                             .maxNestingDepth(MAX_DEPTH)
                             .build())
                     .build())
-            .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-            .nodeFactory(JsonNodeFactory.withExactBigDecimals(true))
-            .build();
+            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
 
     private DocumentContent() {}
 
@@ -46,7 +44,7 @@ public final class DocumentContent {
      */
     public static ObjectNode read(String text) {
         try {
-            JsonNode json = MAPPER.readTree(text);
+            JsonNode json = JSON.readTree(text);
             if (json instanceof ObjectNode object) {
                 return object;
             }

@@ -13,7 +13,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.store.credentials.CredentialDirectory;
-import io.scrimplb.membership.wire.ClaimsJson;
+import io.scrimplb.membership.Claims;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.time.Instant;
@@ -181,7 +181,7 @@ record MemberCommands(CommandContext context) {
         return orDash(id.substring(0, Math.min(id.length(), CredentialDirectory.SHORT_ID)));
     }
 
-    private static String limits(ClaimsJson.Texts limits) {
+    private static String limits(Claims limits) {
         List<String> all = new ArrayList<>(limits.domains());
         limits.ports().forEach(ports -> all.add("@" + ports));
         limits.addresses().forEach(network -> all.add("at " + network));

@@ -10,7 +10,7 @@ import io.scrimplb.app.core.config.load.ConfigLoader;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
@@ -43,7 +43,7 @@ public final class InProcessBalancer implements AutoCloseable {
     public record Response(int status, String head, String body) {
         public JsonNode json() throws IOException {
             assertThat(status).as(body).isBetween(200, 202);
-            return new JsonTrees().readTree(body);
+            return Json.parse(body);
         }
 
         public List<String> headers(String name) {

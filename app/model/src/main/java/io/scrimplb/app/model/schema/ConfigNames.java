@@ -1,6 +1,6 @@
 package io.scrimplb.app.model.schema;
 
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.KebabCase;
 import java.lang.reflect.RecordComponent;
 
 /**
@@ -12,11 +12,11 @@ public final class ConfigNames {
 
     /** Returns the configuration name of a constant, such as {@code round-robin} for {@code ROUND_ROBIN}. */
     public static String of(Enum<?> constant) {
-        return JsonBinding.label(constant);
+        return KebabCase.of(constant);
     }
 
     /** Returns the configuration name of a component, such as {@code cool-down} for {@code coolDown}. */
     public static String of(RecordComponent component) {
-        return JsonBinding.kebabCase(component.getName());
+        return KebabCase.of(component.getName());
     }
 }

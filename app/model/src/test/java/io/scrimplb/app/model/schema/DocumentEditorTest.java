@@ -7,7 +7,7 @@ import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class DocumentEditorTest {
     private static JsonNode json(String text) throws Exception {
-        return new JsonTrees().readTree(text.replace('\'', '"'));
+        return Json.parse(text.replace('\'', '"'));
     }
 
     private static JsonPointer at(String path) {

@@ -22,7 +22,7 @@ import io.scrimplb.app.routing.lease.LeaseException;
 import io.scrimplb.app.routing.lease.LeaseRequest;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.LeaseView;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -56,7 +56,6 @@ public final class AnnouncementResources {
 
     private final LeaseService leases;
     private final Supplier<List<ListenerStatus>> listeners;
-    private final JsonTrees mapper = new JsonTrees();
 
     /** @param listeners supplies the current listeners */
     public AnnouncementResources(LeaseService leases, Supplier<List<ListenerStatus>> listeners) {
@@ -95,7 +94,7 @@ public final class AnnouncementResources {
                     request.caller().name(),
                     length);
             LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
-            ObjectNode json = mapper.createObjectNode();
+            ObjectNode json = Json.object();
             boolean served = write(lease.result(), json);
             Replication replication = lease.replication();
             String message = withMissing(json.path("message").asText(), replication);
@@ -103,8 +102,9 @@ public final class AnnouncementResources {
             if (replication.isUnsaved()) {
                 return stored;
             }
-            json.put("message", message);
-            return json(served ? stored.status() : 202, json);
+            return json(
+                    served ? stored.status() : 202,
+                    Json.read(stored.body(), ObjectNode.class).put("message", message));
         } catch (ConfigException e) {
             return Reply.text(422, e.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
         }
@@ -184,7 +184,7 @@ public final class AnnouncementResources {
     }
 
     private Reply reply(List<LeaseView> found) throws IOException {
-        ObjectNode json = mapper.createObjectNode();
+        ObjectNode json = Json.object();
         ArrayNode list = json.putArray("announcements");
         found.forEach(lease -> write(lease, list.addObject()));
         return json(200, json);

@@ -1,10 +1,8 @@
 package io.scrimplb.app.routing.api;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminSources;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -15,17 +13,12 @@ import io.scrimplb.app.routing.status.CertificateEntry;
 import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.wire.ClaimsJson;
-import io.scrimplb.proxy.telemetry.EndpointFact;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +35,7 @@ public final class StatusJson {
             @JsonUnwrapped MemberEntry entry,
             boolean self,
             @Nullable String trust,
-            @Nullable ObjectNode claims) {
+            @Nullable Claims claims) {
         static Member of(MemberStatus member, boolean secured) {
             MemberEntry entry = MemberEntry.of(member);
             Claims claims = member.claims();
@@ -52,94 +45,86 @@ public final class StatusJson {
             if (claims.unlimited()) {
                 return new Member(entry, member.self(), "secret", null);
             }
-            ObjectNode limits = JsonNodeFactory.instance.objectNode();
-            ClaimsJson.write(claims, limits);
-            return new Member(entry, member.self(), "token", limits);
+            return new Member(entry, member.self(), "token", claims);
         }
     }
 
-    private final JsonFactory json = new JsonFactory();
+    private record Document(
+            String version,
+            String role,
+            double uptimeSeconds,
+            long revision,
+            boolean secured,
+            List<Member> members,
+            List<Application> applications,
+            List<ListenerStatus.Entry> listeners,
+            List<CertificateEntry> certificates,
+            List<ProblemEntry> problems) {
+        static Document of(Status status) {
+            return new Document(
+                    status.version(),
+                    status.role(),
+                    status.uptime().toMillis() / MILLIS_PER_SECOND,
+                    status.revision(),
+                    status.secured(),
+                    status.members().stream()
+                            .map(member -> Member.of(member, status.secured()))
+                            .toList(),
+                    status.applications().stream().map(Application::of).toList(),
+                    status.listeners().stream().map(ListenerStatus::toEntry).toList(),
+                    status.certificates().stream()
+                            .map(certificate -> CertificateEntry.of(certificate, certificate.problem()))
+                            .toList(),
+                    status.problems().stream().map(ProblemEntry::of).toList());
+        }
+    }
+
+    private record Application(
+            String name,
+            @JsonInclude(Include.ALWAYS) @Nullable String protocol,
+            List<String> routes,
+            List<Endpoint> endpoints,
+            long waiting,
+            @Nullable Instant forgottenAt) {
+        static Application of(ApplicationStatus status) {
+            return new Application(
+                    status.name(),
+                    status.protocol(),
+                    status.routes().stream().map(Route::toString).toList(),
+                    status.endpoints().stream().map(Endpoint::of).toList(),
+                    status.waiting(),
+                    status.forgottenAt());
+        }
+    }
+
+    private record Endpoint(
+            String member,
+            String address,
+            @JsonInclude(Include.NON_DEFAULT) String name,
+            int weight,
+            @JsonInclude(Include.ALWAYS) @Nullable String version,
+            boolean suspected,
+            long inFlight,
+            Map<String, Instant> conditions) {
+        static Endpoint of(EndpointStatus status) {
+            Map<String, Instant> conditions = new LinkedHashMap<>();
+            status.facts().forEach((fact, since) -> conditions.put(fact.label(), since));
+            return new Endpoint(
+                    status.member(),
+                    status.address(),
+                    status.name(),
+                    status.weight(),
+                    status.version(),
+                    status.suspected(),
+                    status.inFlight(),
+                    conditions);
+        }
+    }
 
     private StatusJson() {}
 
     /** Returns a writer for the status page of a process. */
     public static AdminSources.PageWriter of(Supplier<Status> status) {
-        StatusJson json = new StatusJson();
-        return out -> json.write(status.get(), out);
-    }
-
-    private void write(Status status, OutputStream to) throws IOException {
-        try (JsonGenerator out = json.createGenerator(to)) {
-            out.useDefaultPrettyPrinter();
-            out.writeStartObject();
-            out.writeStringField("version", status.version());
-            out.writeStringField("role", status.role());
-            out.writeNumberField("uptime-seconds", status.uptime().toMillis() / MILLIS_PER_SECOND);
-            out.writeNumberField("revision", status.revision());
-            out.writeBooleanField("secured", status.secured());
-            writeList(out, "members", status.members(), member -> Member.of(member, status.secured()));
-            out.writeArrayFieldStart("applications");
-            for (ApplicationStatus application : status.applications()) {
-                writeApplication(out, application);
-            }
-            out.writeEndArray();
-            writeList(out, "listeners", status.listeners(), ListenerStatus::toEntry);
-            writeList(
-                    out,
-                    "certificates",
-                    status.certificates(),
-                    certificate -> CertificateEntry.of(certificate, certificate.problem()));
-            writeList(out, "problems", status.problems(), ProblemEntry::of);
-            out.writeEndObject();
-        }
-    }
-
-    private static <T> void writeList(JsonGenerator out, String field, List<T> elements, Function<T, Record> entry)
-            throws IOException {
-        out.writeArrayFieldStart(field);
-        for (T element : elements) {
-            JsonTrees.write(JsonBinding.STANDARD.toTree(entry.apply(element)), out);
-        }
-        out.writeEndArray();
-    }
-
-    /**
-     * Writes one application without first building a JSON tree, because there may be tens of thousands of
-     * applications.
-     */
-    private static void writeApplication(JsonGenerator out, ApplicationStatus application) throws IOException {
-        out.writeStartObject();
-        out.writeStringField("name", application.name());
-        out.writeStringField("protocol", application.protocol());
-        out.writeArrayFieldStart("routes");
-        for (Route route : application.routes()) {
-            out.writeString(route.toString());
-        }
-        out.writeEndArray();
-        out.writeArrayFieldStart("endpoints");
-        for (EndpointStatus endpoint : application.endpoints()) {
-            out.writeStartObject();
-            out.writeStringField("member", endpoint.member());
-            out.writeStringField("address", endpoint.address());
-            if (!endpoint.name().isEmpty()) {
-                out.writeStringField("name", endpoint.name());
-            }
-            out.writeNumberField("weight", endpoint.weight());
-            out.writeStringField("version", endpoint.version());
-            out.writeBooleanField("suspected", endpoint.suspected());
-            out.writeNumberField("in-flight", endpoint.inFlight());
-            out.writeObjectFieldStart("conditions");
-            for (Map.Entry<EndpointFact, Instant> fact : endpoint.facts().entrySet()) {
-                out.writeStringField(fact.getKey().label(), fact.getValue().toString());
-            }
-            out.writeEndObject();
-            out.writeEndObject();
-        }
-        out.writeEndArray();
-        out.writeNumberField("waiting", application.waiting());
-        if (application.forgottenAt() != null) {
-            out.writeStringField("forgotten-at", application.forgottenAt().toString());
-        }
-        out.writeEndObject();
+        return out -> Json.writer().withDefaultPrettyPrinter().writeValue(out, Document.of(status.get()));
     }
 }

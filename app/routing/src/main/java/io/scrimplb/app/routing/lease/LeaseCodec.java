@@ -5,8 +5,7 @@ import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.lease.LeaseEntry.Ended;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
-import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetAddress;
@@ -17,11 +16,6 @@ import java.util.UUID;
 
 /** Converts an entry of the table of leases to and from one line of JSON. Thread-safe. */
 final class LeaseCodec {
-    private static final JsonBinding BINDING = JsonBinding.STANDARD.with(
-            InetAddress.class,
-            String.class,
-            InetAddress::getHostAddress,
-            text -> IpLiteral.parse(text).orElseThrow());
 
     private final WireCodec announcements = new WireCodec();
 
@@ -32,7 +26,7 @@ final class LeaseCodec {
 
     String encode(LeaseEntry entry) {
         Optional<Granted> granted = entry instanceof Lease lease ? Optional.of(toGranted(lease)) : Optional.empty();
-        return BINDING.toText(new Line(entry.id(), entry.stampMillis(), granted));
+        return Json.text(new Line(entry.id(), entry.stampMillis(), granted));
     }
 
     private Granted toGranted(Lease lease) {
@@ -49,7 +43,7 @@ final class LeaseCodec {
 
     /** Throws an unchecked exception if the line is invalid. */
     LeaseEntry decode(String text) {
-        Line line = BINDING.fromText(text, Line.class);
+        Line line = Json.read(text, Line.class);
         if (line.lease().isEmpty()) {
             return new Ended(line.id(), line.stamp());
         }

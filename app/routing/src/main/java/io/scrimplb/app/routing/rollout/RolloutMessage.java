@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
+import com.fasterxml.jackson.databind.EnumNamingStrategies.UpperSnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import java.time.Duration;
 import java.util.List;
@@ -38,6 +40,7 @@ public record RolloutMessage(
     }
 
     /** Whether an application's active versions respond to a particular load balancer. */
+    @EnumNaming(UpperSnakeCaseStrategy.class)
     public enum Reach {
         /** The application has recently responded to a request. */
         ANSWERING,

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
+import com.fasterxml.jackson.databind.EnumNamingStrategies.UpperSnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import java.time.Instant;
 import java.util.Collections;
@@ -84,6 +86,7 @@ public record RolloutState(
          * The possible decisions about a version. The order of the constants determines which version takes over in a
          * failover. For example, a version marked {@code HELD} is tried before one marked {@code REPLACED}.
          */
+        @EnumNaming(UpperSnakeCaseStrategy.class)
         public enum Kind {
             /** A tombstone that cancels earlier decisions about the version. */
             LIFTED,

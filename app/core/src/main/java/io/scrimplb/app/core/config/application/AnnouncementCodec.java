@@ -5,6 +5,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.core.config.settings.ProxyNetworks;
 import io.scrimplb.app.model.application.AllowedDirs;
@@ -22,10 +23,8 @@ import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonLimits;
-import io.scrimplb.io.JsonTrees;
-import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.TunnelMode;
@@ -64,14 +63,8 @@ public final class AnnouncementCodec {
             Pattern.compile("[\\w.:\\[\\]-]{1," + NamedEndpoint.MAX_NAME_CHARS + "}");
     private static final Pattern PROGRAM_VERSION = Pattern.compile("[\\w.+-]{1,32}");
 
-    private static final JsonTrees JSON = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
-            .maxNestingDepth(MAX_DEPTH)
-            .build());
-    private static final JsonBinding BINDING = JsonBinding.STANDARD.with(
-            AddressRange.class,
-            String.class,
-            AddressRange::toString,
-            text -> AddressRange.parse(text).orElseThrow(IllegalArgumentException::new));
+    private static final ObjectReader JSON =
+            Json.reader(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS).maxNestingDepth(MAX_DEPTH));
 
     /** @param oversized the number of definitions that did not fit */
     private record Header(
@@ -113,7 +106,7 @@ public final class AnnouncementCodec {
                 announcement.tunnel(),
                 announcement.programVersion(),
                 oversized);
-        return new MemberDocument(announcement.revision(), BINDING.toText(header) + String.join("", lines));
+        return new MemberDocument(announcement.revision(), Json.text(header) + String.join("", lines));
     }
 
     /** Makes the lines fit into a document, and returns the number of definitions that are lost. */
@@ -144,7 +137,7 @@ public final class AnnouncementCodec {
     private static String line(Application application, boolean drained) {
         ApplicationOptions options = application.options();
         return "\n"
-                + BINDING.toText(new Line(
+                + Json.text(new Line(
                         ApplicationSchema.toJson(application),
                         application.origin(),
                         options.definedIn(),
@@ -204,7 +197,7 @@ public final class AnnouncementCodec {
 
     private <T> Optional<T> parse(String line, Class<T> type) {
         try {
-            return Optional.of(BINDING.fromTree(JSON.readTree(line), type));
+            return Optional.of(Json.read(JSON.readTree(line), type));
         } catch (JsonProcessingException | IllegalArgumentException malformed) {
             refuse("one of its definitions is unreadable");
             return Optional.empty();

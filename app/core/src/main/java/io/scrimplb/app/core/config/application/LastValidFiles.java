@@ -2,7 +2,7 @@ package io.scrimplb.app.core.config.application;
 
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.Map;
 
@@ -29,9 +29,7 @@ final class LastValidFiles {
 
     /** Reads the saved texts, keyed by file path. This method blocks. */
     Map<String, Content> read() {
-        saved = file.read(text ->
-                        JsonBinding.STANDARD.fromText(text, Document.class).contents())
-                .orElse(Map.of());
+        saved = file.read(text -> Json.read(text, Document.class).contents()).orElse(Map.of());
         return saved;
     }
 
@@ -51,6 +49,6 @@ final class LastValidFiles {
             return;
         }
         saved = texts;
-        var unused = file.save(() -> JsonBinding.STANDARD.toText(new Document(texts)));
+        var unused = file.save(() -> Json.text(new Document(texts)));
     }
 }

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.transport.port.DatagramState;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -66,7 +66,7 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
 
     /** Duplicates the descriptors within this process, like {@link HandoverState#copy}. */
     public DatagramHandover copy(StateDirectory state) throws IOException {
-        ObjectNode description = new JsonTrees().createObjectNode();
+        ObjectNode description = Json.object();
         describe(description);
         return descriptors().isEmpty() ? this : read(description, DescriptorSocket.copy(descriptors(), state));
     }

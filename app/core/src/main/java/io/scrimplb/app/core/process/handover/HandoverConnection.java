@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.process.handover.HandoverException.Kind;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -50,7 +50,6 @@ final class HandoverConnection implements AutoCloseable {
 
     private final SocketChannel channel;
     private final Selector selector;
-    private final JsonTrees mapper = new JsonTrees();
     private final ByteBuffer received = ByteBuffer.allocate(READ_BYTES).flip();
 
     HandoverConnection(SocketChannel channel) throws IOException {
@@ -70,7 +69,7 @@ final class HandoverConnection implements AutoCloseable {
     }
 
     ObjectNode message(String type) {
-        return mapper.createObjectNode().put(TYPE, type);
+        return Json.object().put(TYPE, type);
     }
 
     void send(ObjectNode message) throws HandoverException {
@@ -139,7 +138,7 @@ final class HandoverConnection implements AutoCloseable {
 
     private JsonNode parse(String line) throws HandoverException {
         try {
-            return mapper.readTree(line);
+            return Json.parse(line);
         } catch (JsonProcessingException e) {
             throw new HandoverException(Kind.SILENT, "its message is not valid JSON");
         }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -286,8 +286,7 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
      */
     public static Backup read(Path archive) throws IOException {
         try (ZipFile zip = new ZipFile(archive.toFile())) {
-            JsonNode index = new JsonTrees()
-                    .readTree(content(zip, INDEX, List.of(), archive).array());
+            JsonNode index = Json.parse(content(zip, INDEX, List.of(), archive).array());
             if (index.path("format").asInt() != FORMAT) {
                 throw new FileSystemException(
                         archive.toString(), null, "was created by a newer version; install that version");

@@ -1,15 +1,12 @@
 package io.scrimplb.app.core.store.credentials;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.MapStorage;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.io.JsonBinding;
 import io.scrimplb.membership.CredentialRef;
-import io.scrimplb.membership.wire.ClaimsJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -56,12 +53,6 @@ final class CredentialTable {
     record Change(
             @JsonProperty(required = true) List<IssuedCredential> issued,
             @JsonProperty(required = true) Set<String> revoked) {
-        private static final JsonBinding BINDING = ClaimsJson.addTo(JsonBinding.STANDARD)
-                .with(
-                        IssuedCredential.Kind.class,
-                        String.class,
-                        IssuedCredential.Kind::name,
-                        IssuedCredential.Kind::valueOf);
 
         static Change of(IssuedCredential one) {
             return new Change(List.of(one), Set.of());
@@ -80,12 +71,11 @@ final class CredentialTable {
             return entries;
         }
 
-        private static JsonNode write(List<Entry> entries) {
-            return BINDING.toTree(new Change(issuedIn(entries).toList(), revokedIn(entries)));
+        private static Change write(List<Entry> entries) {
+            return new Change(issuedIn(entries).toList(), revokedIn(entries));
         }
 
-        private static List<Entry> read(JsonNode json) {
-            Change change = BINDING.fromTree(json, Change.class);
+        private static List<Entry> read(Change change) {
             for (IssuedCredential credential : change.issued()) {
                 if (!CredentialRef.isId(credential.id())) {
                     throw new IllegalArgumentException("a malformed id");
@@ -142,7 +132,7 @@ final class CredentialTable {
     private static final String REVOCATION_PREFIX = "!";
 
     static final TableDefinition<Entry> DEFINITION = TableDefinition.of(
-                    "credentials", Codec.json(Change::write, Change::read), Entry::key, Entry::version)
+                    "credentials", Codec.of(Change.class).map(Change::write, Change::read), Entry::key, Entry::version)
             .withInterval(Duration.ofSeconds(20));
 
     private final MapStorage<Entry> storage;

@@ -3,6 +3,8 @@ package io.scrimplb.app.core.store.credentials;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.databind.EnumNamingStrategies.UpperSnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -47,6 +49,7 @@ public record IssuedCredential(
             .thenComparing(IssuedCredential::created, Comparator.reverseOrder())
             .thenComparing(IssuedCredential::name);
 
+    @EnumNaming(UpperSnakeCaseStrategy.class)
     public enum Kind {
         /** Lets one machine join the cluster and get its own credential. */
         INVITATION,

@@ -4,7 +4,7 @@ import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +38,7 @@ final class RevisionCodec {
     private RevisionCodec() {}
 
     private static String encode(Revision revision) {
-        return JsonBinding.STANDARD.toText(new Line(
+        return Json.text(new Line(
                 revision.id(),
                 revision.key().toString(),
                 revision.number(),
@@ -51,7 +51,7 @@ final class RevisionCodec {
 
     /** @throws IllegalArgumentException if the line is damaged */
     static Revision decode(String text) {
-        Line line = JsonBinding.STANDARD.fromText(text, Line.class);
+        Line line = Json.read(text, Line.class);
         Revision revision = new Revision(
                 line.id(),
                 DocumentKey.parse(line.document()),

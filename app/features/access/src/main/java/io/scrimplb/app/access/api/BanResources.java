@@ -11,7 +11,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +58,6 @@ public final class BanResources {
     public record Warnings(List<String> warnings) {}
 
     private final Bans bans;
-    private final JsonTrees json = new JsonTrees();
 
     private BanResources(Bans bans) {
         this.bans = bans;
@@ -99,7 +98,7 @@ public final class BanResources {
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {
         try {
-            JsonNode body = json.readTree(request.body());
+            JsonNode body = Json.parse(request.body());
             List<Network> networks = networks(body);
             boolean timed = banning && body.has("for");
             if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {

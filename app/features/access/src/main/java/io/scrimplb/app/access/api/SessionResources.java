@@ -16,7 +16,7 @@ import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
@@ -86,7 +86,6 @@ public final class SessionResources {
     private final ConsoleSessions sessions;
     private final Supplier<Optional<ConsoleConfig>> config;
     private final Supplier<Optional<Passwords>> passwords;
-    private final JsonTrees json = new JsonTrees();
 
     /**
      * The clients that are waiting for a password check. A client appears once for each pending check. Guarded by the
@@ -168,7 +167,7 @@ public final class SessionResources {
     }
 
     private Reply show(Caller caller, boolean onDomain) {
-        ObjectNode answer = json.createObjectNode();
+        ObjectNode answer = Json.object();
         Access access = caller.access();
         boolean reads = access == Access.READ || access == Access.OPERATE;
         if (reads) {
@@ -190,7 +189,7 @@ public final class SessionResources {
     }
 
     private CompletableFuture<Reply> logIn(AdminRequest request) throws IOException {
-        JsonNode body = json.readTree(request.text());
+        JsonNode body = Json.parse(request.text());
         if (body.has("ticket")) {
             return sessions.redeem(body.path("ticket").asText())
                     .thenApply(session -> session.map(this::begun)
@@ -236,7 +235,7 @@ public final class SessionResources {
     private Reply begun(ConsoleSessions.Issued session) {
         return Reply.jsonLine(
                 200,
-                json.createObjectNode()
+                Json.object()
                         .put("token", session.text())
                         .put("expires", session.expires().toString()));
     }
@@ -289,7 +288,7 @@ public final class SessionResources {
                     "creating a login link requires the admin-token; if you do not have that token, run 'sudo"
                             + " scrimp console' on a load balancer"));
         }
-        String role = json.readTree(request.body().length == 0 ? "{}" : request.text())
+        String role = Json.parse(request.body().length == 0 ? "{}" : request.text())
                 .path("role")
                 .asText(Access.OPERATE.role());
         boolean operator = role.equals(Access.OPERATE.role());
@@ -355,8 +354,7 @@ public final class SessionResources {
     }
 
     private CompletableFuture<Reply> hash(AdminRequest request) throws IOException {
-        byte[] password =
-                json.readTree(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
+        byte[] password = Json.parse(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
         if (password.length == 0 || password.length > PasswordHashes.MAX_PASSWORD_BYTES) {
             return now(
                     Reply.text(422, "the password must be 1 to " + PasswordHashes.MAX_PASSWORD_BYTES + " bytes long"));
@@ -365,8 +363,8 @@ public final class SessionResources {
                 .get()
                 .map(checks -> checks.hash(password))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
-                .thenApply(made -> made.map(hash ->
-                                Reply.jsonLine(200, json.createObjectNode().put("hash", hash)))
+                .thenApply(made -> made.map(
+                                hash -> Reply.jsonLine(200, Json.object().put("hash", hash)))
                         .orElse(Reply.BUSY));
     }
 }

@@ -15,7 +15,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -169,7 +169,7 @@ public record BanCommand(CommandContext context) {
             for (BanResources.Row ban : page.bans()) {
                 text.append(
                         json
-                                ? separator + JsonBinding.STANDARD.toText(ban)
+                                ? separator + Json.text(ban)
                                 : ROW.formatted(
                                         ban.address(),
                                         ban.source(),

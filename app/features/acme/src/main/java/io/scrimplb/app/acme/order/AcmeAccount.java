@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PrivateKeys;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URL;
@@ -33,8 +33,6 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
             .reversed()
             .thenComparing(AcmeAccount::fingerprint, Arrays::compareUnsigned);
 
-    private static final JsonTrees JSON = new JsonTrees();
-
     private byte[] fingerprint() {
         return JdkCrypto.sha256(pair.getPublic().getEncoded());
     }
@@ -50,12 +48,12 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
     }
 
     String json() {
-        ObjectNode json = JSON.createObjectNode();
+        ObjectNode json = Json.object();
         json.put("location", location.toString());
         json.put("created", created.toEpochMilli());
         json.put("public", Base64.getEncoder().encodeToString(pair.getPublic().getEncoded()));
         json.put("private", Base64.getEncoder().encodeToString(pair.getPrivate().getEncoded()));
-        return JSON.text(json);
+        return Json.text(json);
     }
 
     /**
@@ -63,7 +61,7 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
      */
     static AcmeAccount read(String text) throws GeneralSecurityException {
         try {
-            JsonNode json = JSON.readTree(text);
+            JsonNode json = Json.parse(text);
             KeyFactory factory = KeyFactory.getInstance("EC");
             KeyPair pair = new KeyPair(
                     factory.generatePublic(new X509EncodedKeySpec(bytes(json, "public"))),

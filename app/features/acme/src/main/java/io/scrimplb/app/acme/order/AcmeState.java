@@ -1,10 +1,8 @@
 package io.scrimplb.app.acme.order;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonBindingException;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.time.Clock;
@@ -31,7 +29,6 @@ final class AcmeState {
 
     private final Clock clock;
     private final StateDirectory directory;
-    private final JsonTrees mapper = new JsonTrees();
     private final CertificateStore certificates;
     private final OrderLedger ledger = new OrderLedger();
     private final AcmeOrder.PendingKeys pendingKeys = new AcmeOrder.PendingKeys();
@@ -65,11 +62,10 @@ final class AcmeState {
         try {
             Optional<String> text = directory.read(LEDGER);
             if (text.isPresent()) {
-                ledger.merge(OrderLedger.Part.fromJson(mapper.readTree(text.get())), now());
+                ledger.merge(OrderLedger.Part.fromJson(text.get()), now());
             }
-        } catch (JsonProcessingException e) {
-            LOG.warn("ignoring {}: it is not valid JSON", directory.path().resolve(LEDGER));
-        } catch (JsonBindingException e) {
+
+        } catch (IllegalArgumentException e) {
             LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), e.getMessage());
         } catch (IOException e) {
             LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
@@ -213,7 +209,7 @@ final class AcmeState {
     void saveLedger() {
         if (ledgerChanged) {
             ledgerChanged = false;
-            write(LEDGER, mapper.text(ledger.contents().toJson()));
+            write(LEDGER, Json.text(ledger.contents()));
         }
     }
 

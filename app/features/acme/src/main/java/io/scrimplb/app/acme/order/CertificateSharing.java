@@ -10,7 +10,7 @@ import io.scrimplb.app.core.peers.ReplicatedTable;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import java.net.InetAddress;
 import java.security.GeneralSecurityException;
@@ -39,9 +39,7 @@ final class CertificateSharing {
      * @param key the sender's public key, with which peers encrypt secrets; see {@link SealedBox#publicKey()}
      */
     record Hello(
-            String authority,
-            String key,
-            @JsonBinding.SkipInvalid Set<InetAddress> addresses) {
+            String authority, String key, @Json.SkipInvalid Set<InetAddress> addresses) {
         private static final int MAX_ADDRESSES = 32;
 
         Hello {
@@ -79,10 +77,7 @@ final class CertificateSharing {
      */
     private static final int MAX_CHECKS = 8;
 
-    private static final Codec<Hello> HELLO_CODEC = Codec.of(
-            JsonBinding.STANDARD.with(
-                    InetAddress.class, String.class, InetAddress::getHostAddress, CertificateSharing::parseAddress),
-            Hello.class);
+    private static final Codec<Hello> HELLO_CODEC = Codec.of(Hello.class);
 
     static final Question<Hello, Hello> HELLO = new Question<>("acme-hello", HELLO_CODEC, HELLO_CODEC);
 
@@ -130,15 +125,6 @@ final class CertificateSharing {
         this.onChange = onChange;
         this.table = new CertificateTable(state, box, onChange);
         this.replicated = new ReplicatedTable<>(CertificateTable.DEFINITION, table, peers, roster, worker);
-    }
-
-    /**
-     * Parses an address received from another load balancer. Host names are rejected, because resolving them would
-     * cause a DNS query. An IPv6 zone suffix such as {@code %eth0} is dropped, because it names an interface of the
-     * sender.
-     */
-    private static InetAddress parseAddress(String text) {
-        return IpLiteral.parse(text.replaceFirst("%.*", "")).orElseThrow();
     }
 
     /**

@@ -5,7 +5,7 @@ import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.peers.TableSnapshot;
 import io.scrimplb.app.core.peers.TableStorage;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -61,8 +61,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
             .withTimeout(AcmeMembers.SYNC_TIMEOUT);
 
     private static final Logger LOG = LoggerFactory.getLogger(CertificateTable.class);
-    private static final Codec<OrderLedger.Part> LEDGER =
-            Codec.json(OrderLedger.Part::toJson, OrderLedger.Part::fromJson);
+    private static final Codec<OrderLedger.Part> LEDGER = new Codec<>(Json::text, OrderLedger.Part::fromJson);
     private static final String ACCOUNT_CONTEXT = "account";
 
     private final AcmeState state;
@@ -160,7 +159,7 @@ final class CertificateTable implements TableStorage<CertificateTable.Entry> {
         } catch (GeneralSecurityException e) {
             String subject = entry.kind() == Kind.ACCOUNT ? "the account" : "the certificate of " + entry.host();
             LOG.warn("{} from load balancer {} is not used: {}", subject, sender.name(), e.getMessage());
-        } catch (IOException | JsonBindingException e) {
+        } catch (IOException | IllegalArgumentException e) {
             LOG.warn("load balancer {} sent an invalid record of certificate orders, which is ignored", sender.name());
         }
         return false;

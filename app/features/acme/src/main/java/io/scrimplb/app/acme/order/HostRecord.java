@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,6 +24,8 @@ import java.util.TreeSet;
  * @param order the URL of an order that can be resumed
  * @param window the renewal window suggested by the CA
  */
+@Json.EpochMillis
+@Json.EmptyIfMissing
 record HostRecord(
         Instant updated,
         List<Instant> failures,

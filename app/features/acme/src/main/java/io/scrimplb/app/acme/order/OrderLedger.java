@@ -2,9 +2,8 @@ package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.Backoff;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -88,6 +87,8 @@ final class OrderLedger {
      * @param lostAccounts the {@link AcmeAccount#shortName IDs} of accounts that the CA no longer recognizes, oldest
      *     first. This list keeps peers from reintroducing them
      */
+    @Json.EpochMillis
+    @Json.EmptyIfMissing
     record AllHosts(
             @JsonProperty("all-not-before") Instant notBefore,
             @JsonProperty("all-streak") int streak,
@@ -162,24 +163,18 @@ final class OrderLedger {
      * @param orders the times of recent orders, which count toward the CA's rate limit
      * @param hosts the history of each host, by host name
      */
+    @Json.EpochMillis
     record Part(
             @JsonUnwrapped AllHosts all,
             List<Instant> orders,
-            @JsonProperty("names") @JsonBinding.SkipInvalid Map<String, HostRecord> hosts) {
-        private static final JsonBinding BINDING = JsonBinding.STANDARD
-                .withZeroForAbsent()
-                .with(Instant.class, Long.class, Instant::toEpochMilli, Instant::ofEpochMilli);
-
-        JsonNode toJson() {
-            return BINDING.toTree(this);
-        }
+            @JsonProperty("names") @Json.SkipInvalid Map<String, HostRecord> hosts) {
 
         /**
          * Parses order history from a file or a peer, skipping invalid host names and records. Its size is not checked
          * here; {@link OrderLedger#merge} limits it.
          */
-        static Part fromJson(JsonNode json) {
-            Part part = BINDING.fromTree(json, Part.class);
+        static Part fromJson(String json) {
+            Part part = Json.read(json, Part.class);
             Map<String, HostRecord> hosts = new TreeMap<>(part.hosts());
             hosts.keySet().removeIf(host -> !WantedCertificates.isIssuable(host));
             return new Part(part.all(), part.orders(), hosts);

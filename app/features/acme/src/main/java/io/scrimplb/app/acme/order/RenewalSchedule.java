@@ -1,6 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -17,6 +18,8 @@ final class RenewalSchedule {
      *
      * @param end not before {@code start}
      */
+    @Json.EpochMillis
+    @Json.EmptyIfMissing
     record Window(
             @JsonProperty("renew-from") Instant start,
             @JsonProperty("renew-until") Instant end) {

@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.trust.P256;
 import java.net.URI;
 import java.time.Duration;
@@ -275,10 +275,7 @@ class OrderLedgerTest {
                 "cause":"no","order":"https://ca.test/1","renew-from":10,"renew-until":11},\
                 "b.example.com":{"updated":5,"failures":[],"streak":0,"refusals":0,"not-before":0,"limited-until":0,"cause":""}}}""";
 
-        assertThat(OrderLedger.Part.fromJson(new JsonMapper().readTree(file))
-                        .toJson()
-                        .toString())
-                .isEqualTo(file);
+        assertThat(Json.text(OrderLedger.Part.fromJson(file))).isEqualTo(file);
     }
 
     @Test
@@ -287,8 +284,7 @@ class OrderLedgerTest {
                 {"names":{"no host":{},"a.example.com":7,"b.example.com":\
                 {"failures":[1,2,3,4,5,6],"streak":-1,"refusals":2147483647,"cause":"a\\nb","order":"file:/etc"}}}""";
 
-        Map<String, HostRecord> hosts =
-                OrderLedger.Part.fromJson(new JsonMapper().readTree(file)).hosts();
+        Map<String, HostRecord> hosts = OrderLedger.Part.fromJson(file).hosts();
 
         assertThat(hosts).containsOnlyKeys("b.example.com");
         HostRecord host = hosts.get("b.example.com");
@@ -300,8 +296,7 @@ class OrderLedgerTest {
     }
 
     private OrderLedger restarted(OrderLedger ledger) throws Exception {
-        OrderLedger.Part part = OrderLedger.Part.fromJson(
-                new JsonMapper().readTree(ledger.contents().toJson().toString()));
+        OrderLedger.Part part = OrderLedger.Part.fromJson(Json.text(ledger.contents()));
         OrderLedger fresh = new OrderLedger();
         fresh.merge(part, now);
         return fresh;

@@ -17,7 +17,7 @@ import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -60,7 +60,6 @@ public final class DeployResources {
 
     private final Deploys deploys;
     private final ApplicationChanges changes;
-    private final JsonTrees json = new JsonTrees();
 
     private DeployResources(Deploys deploys, ApplicationChanges changes) {
         this.changes = changes;
@@ -92,7 +91,7 @@ public final class DeployResources {
     private Reply begin(AdminRequest request) throws IOException {
         DeployRequest wanted;
         try {
-            wanted = read(json.readTree(request.body()));
+            wanted = read(Json.parse(request.body()));
         } catch (JsonProcessingException notJson) {
             return Reply.text(400, "the body is not JSON");
         } catch (BadValueException bad) {

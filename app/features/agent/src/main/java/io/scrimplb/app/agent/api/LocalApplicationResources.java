@@ -16,8 +16,7 @@ import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +97,6 @@ public final class LocalApplicationResources {
 
     private final ApplicationChanges changes;
     private final Optional<ApplicationDocuments> documents;
-    private final JsonTrees json = new JsonTrees();
 
     private LocalApplicationResources(ApplicationChanges changes, Optional<ApplicationDocuments> documents) {
         this.changes = changes;
@@ -168,7 +166,7 @@ public final class LocalApplicationResources {
         return answer(request, () -> {
             AddRequest wanted = body(request, AddRequest.class, "{\"application\": \"NAME=PORT,DOMAIN\"}");
             ApplicationFlag flag = ApplicationFlag.parseChange(wanted.application());
-            ObjectNode settings = wanted.settings().orElseGet(json::createObjectNode);
+            ObjectNode settings = wanted.settings().orElseGet(Json::object);
             Stored stored = document(ApplicationVersion.nameIn(flag.name()));
             return stored == null
                     ? save(request, changes.plan(flag, settings), wanted.revision())
@@ -196,7 +194,7 @@ public final class LocalApplicationResources {
 
     private <T> T body(AdminRequest request, Class<T> type, String example) throws RequestRefusedException {
         try {
-            return JsonBinding.STANDARD.fromTree(json.readTree(request.text()), type);
+            return Json.read(Json.parse(request.text()), type);
         } catch (JsonProcessingException e) {
             throw new RequestRefusedException(400, "the body is not JSON; send " + example);
         }
@@ -249,7 +247,7 @@ public final class LocalApplicationResources {
     }
 
     private Reply validated() {
-        return Reply.jsonLine(200, json.createObjectNode().put("message", "valid; nothing was changed"));
+        return Reply.jsonLine(200, Json.object().put("message", "valid; nothing was changed"));
     }
 
     @FunctionalInterface

@@ -22,8 +22,7 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,9 +153,7 @@ public record ApplicationCommands(CommandContext context) {
             throw failure(process, reply, refused);
         }
         // Avoid reply.json(), which sanitizes strings for terminal output. The file's text must be preserved exactly.
-        return reply.ok()
-                ? Optional.of(ProcessApi.bind(new JsonTrees().readTree(reply.body()), Definition.class))
-                : Optional.empty();
+        return reply.ok() ? Optional.of(ProcessApi.bind(Json.parse(reply.body()), Definition.class)) : Optional.empty();
     }
 
     private static String path(String name) {
@@ -164,7 +161,7 @@ public record ApplicationCommands(CommandContext context) {
     }
 
     private static String body(Record request) {
-        return JsonBinding.STANDARD.toText(request);
+        return Json.text(request);
     }
 
     private void printServed(String name, AdminClient.Reply reply) throws IOException {

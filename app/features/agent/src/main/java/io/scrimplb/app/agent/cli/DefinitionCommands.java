@@ -20,7 +20,7 @@ import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definition;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definitions;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Place;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,7 +57,7 @@ public record DefinitionCommands(CommandContext context) {
                     named.get().map(name -> Optional.ofNullable(all.get(name)).orElseThrow(() -> unknown(name, all)));
             if (json.getAsBoolean()) {
                 var listed = new Definitions(chosen.map(List::of).orElse(List.copyOf(all.values())));
-                context.out().println(JsonBinding.STANDARD.toTree(listed));
+                context.out().println(Json.tree(listed));
             } else if (chosen.isPresent()) {
                 printSettings(new ProcessApi(search.all().get(0)), chosen.get(), defaults.getAsBoolean());
             } else if (all.isEmpty()) {

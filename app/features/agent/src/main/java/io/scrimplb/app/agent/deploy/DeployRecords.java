@@ -4,8 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.model.application.Application;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -132,17 +131,14 @@ final class DeployRecords {
     }
 
     private static String text(Map<String, DeployRecord> records) {
-        ObjectNode all = new JsonTrees().createObjectNode();
-        records.forEach((name, record) -> all.set(name, JsonBinding.STANDARD.toTree(record)));
-        return new JsonTrees().text(all);
+        ObjectNode all = Json.object();
+        records.forEach((name, record) -> all.set(name, Json.tree(record)));
+        return Json.text(all);
     }
 
     private static Map<String, DeployRecord> parse(String text) throws IOException {
         Map<String, DeployRecord> records = new HashMap<>();
-        new JsonTrees()
-                .readTree(text)
-                .forEachEntry(
-                        (name, json) -> records.put(name, JsonBinding.STANDARD.fromTree(json, DeployRecord.class)));
+        Json.parse(text).forEachEntry((name, json) -> records.put(name, Json.read(json, DeployRecord.class)));
         return records;
     }
 }

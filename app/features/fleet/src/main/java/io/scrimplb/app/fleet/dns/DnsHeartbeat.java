@@ -1,9 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
 import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBinding.SkipInvalid;
+import io.scrimplb.io.Json.SkipInvalid;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -40,13 +38,7 @@ record DnsHeartbeat(
     /** Limit for {@link #stopWaitMillis} and for the times in {@link #leftOut}. */
     static final long MAX_MILLIS = 600_000;
 
-    static final Codec<DnsHeartbeat> CODEC = Codec.of(
-            JsonBinding.STANDARD.with(
-                    InetAddress.class,
-                    String.class,
-                    InetAddress::getHostAddress,
-                    text -> IpLiteral.parse(text).orElseThrow()),
-            DnsHeartbeat.class);
+    static final Codec<DnsHeartbeat> CODEC = Codec.of(DnsHeartbeat.class);
 
     enum Duty {
         /** The sender only reports its own state, and leaves publishing DNS records to other load balancers. */

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -93,13 +94,13 @@ final class LastGoodCopy {
      */
     private static Mirror read(Path file, Mirror onto) throws IOException {
         try (BufferedReader lines = Files.newBufferedReader(file)) {
-            Head head = MirrorJson.BINDING.fromText(Objects.requireNonNullElse(lines.readLine(), "?"), Head.class);
+            Head head = Json.read(Objects.requireNonNullElse(lines.readLine(), "?"), Head.class);
             if (head.base().isPresent() && !head.base().get().equals(name(onto))) {
                 return onto;
             }
             Mirror.Builder entries = onto.next();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                entries.put(MirrorJson.BINDING.fromText(line, Mirror.Entry.class));
+                entries.put(MirrorJson.read(line));
             }
             return entries.build(head.position(), head.digest()).orElseThrow(IllegalArgumentException::new);
         }
@@ -110,8 +111,8 @@ final class LastGoodCopy {
     }
 
     private static String text(Head head, Collection<Mirror.Entry> entries) {
-        StringBuilder text = new StringBuilder(MirrorJson.BINDING.toText(head)).append('\n');
-        entries.forEach(entry -> text.append(MirrorJson.BINDING.toText(entry)).append('\n'));
+        StringBuilder text = new StringBuilder(Json.text(head)).append('\n');
+        entries.forEach(entry -> text.append(MirrorJson.write(entry)).append('\n'));
         return text.toString();
     }
 

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -14,9 +14,6 @@ import java.util.Optional;
  * Thread-safe.
  */
 final class MirrorJson {
-    static final JsonBinding BINDING = JsonBinding.STANDARD
-            .with(Instant.class, Long.class, Instant::toEpochMilli, Instant::ofEpochMilli)
-            .with(Mirror.Entry.class, Line.class, Line::of, Line::toEntry);
 
     private record Line(
             String document,
@@ -37,6 +34,7 @@ final class MirrorJson {
         }
     }
 
+    @Json.EpochMillis
     private record InForce(
             String id,
             long number,
@@ -62,4 +60,13 @@ final class MirrorJson {
     }
 
     private MirrorJson() {}
+
+    static String write(Mirror.Entry entry) {
+        return Json.text(Line.of(entry));
+    }
+
+    /** @throws IllegalArgumentException if the line is damaged */
+    static Mirror.Entry read(String line) {
+        return Json.read(line, Line.class).toEntry();
+    }
 }

@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.alert;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
@@ -12,8 +12,6 @@ import java.time.temporal.ChronoUnit;
 /** Builds the HTTP requests for the supported webhook formats. Stateless. */
 final class WebhookRequests {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
-
-    private static final JsonTrees JSON = new JsonTrees();
 
     private WebhookRequests() {}
 
@@ -29,7 +27,7 @@ final class WebhookRequests {
     }
 
     private static HttpRequest json(HttpRequest.Builder request, AlertMessage message, String sender) {
-        ObjectNode body = JSON.createObjectNode();
+        ObjectNode body = Json.object();
         body.put("id", message.tracked().key());
         body.put("kind", message.tracked().kind().label());
         body.put("state", message.ended().isPresent() ? "ended" : "began");

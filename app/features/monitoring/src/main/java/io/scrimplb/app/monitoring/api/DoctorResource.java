@@ -6,7 +6,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
@@ -47,7 +47,7 @@ public final class DoctorResource {
      */
     public static Resource of(String role, Doctor exam) {
         return new Resource("GET", "/api/v1/doctor", Access.READ, request -> {
-            String findings = JsonBinding.STANDARD.toText(
+            String findings = Json.text(
                     new Findings(role, exam.run().stream().map(Entry::of).toList()));
             return Reply.json(200, findings.getBytes(StandardCharsets.UTF_8));
         });

@@ -17,13 +17,12 @@ import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.wire.ClaimsJson;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -132,7 +131,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
                     away ? MachineEntry.AWAY : listing.hasPresentSecret() ? MachineEntry.UP : MachineEntry.OLD_SECRET,
                     address.map(AddressText::of),
                     address.map(AddressText::host),
-                    ClaimsJson.texts(listing.claims()),
+                    listing.claims(),
                     host,
                     member.filter(MemberStatus::self).isPresent(),
                     shared.get().member(host, handle).name().toLowerCase(Locale.ROOT),
@@ -141,7 +140,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
                     Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)),
                     Optional.ofNullable(away ? departures.get(host) : null)));
         }
-        return JsonBinding.STANDARD.toTree(new MachineEntry.Listing(machines), MachineEntry.Listing.class);
+        return Json.tree(new MachineEntry.Listing(machines));
     }
 
     /**

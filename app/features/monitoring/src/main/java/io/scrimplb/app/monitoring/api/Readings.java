@@ -7,7 +7,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.monitoring.report.HistorySpan;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -25,7 +25,6 @@ final class Readings {
     private static final int MAX_TEXT_CHARS = 300;
 
     private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
-    private static final JsonTrees JSON = new JsonTrees();
 
     interface Reader {
         JsonNode read(AdminRequest request) throws RequestRefusedException;
@@ -42,7 +41,7 @@ final class Readings {
     }
 
     static Reply reply(AdminRequest request, Reader reader) throws IOException {
-        byte[] body = JSON.writeValueAsBytes(reader.read(request));
+        byte[] body = Json.bytes(reader.read(request));
         if (body.length < SHORTEST_COMPRESSED_BYTES
                 || !GZIP.matcher(request.headers().getOrDefault("accept-encoding", ""))
                         .find()) {

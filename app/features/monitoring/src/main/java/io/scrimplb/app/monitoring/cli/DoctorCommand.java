@@ -16,8 +16,7 @@ import io.scrimplb.app.monitoring.api.DoctorResource.Findings;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.app.monitoring.doctor.OfflineChecks;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -79,8 +78,8 @@ public record DoctorCommand(CommandContext context) {
     private static List<Entry> ask(AdminClient process) {
         try {
             AdminClient.Reply reply = process.requireOk(process.get("/api/v1/doctor", ANSWER));
-            return JsonBinding.STANDARD.fromTree(reply.json(), Findings.class).checks();
-        } catch (JsonProcessingException | JsonBindingException e) {
+            return Json.read(reply.json(), Findings.class).checks();
+        } catch (JsonProcessingException | IllegalArgumentException e) {
             throw new CommandFailure(process.address() + " is not a load balancer or backend");
         } catch (IOException e) {
             throw new CommandFailure(process.address() + " does not respond; check its log");

@@ -10,7 +10,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.RequestEntry;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -180,7 +180,7 @@ public final class LogsCommand {
 
     private void print(List<RequestEntry> requests) {
         for (RequestEntry request : requests) {
-            context.out().println(json.getAsBoolean() ? JsonBinding.STANDARD.toText(request) : line(request));
+            context.out().println(json.getAsBoolean() ? Json.text(request) : line(request));
         }
         context.out().flush();
     }

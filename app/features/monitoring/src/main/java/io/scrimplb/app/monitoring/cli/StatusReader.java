@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.cli;
 
+import io.scrimplb.io.Json;
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -9,7 +11,6 @@ import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
-import io.scrimplb.io.JsonBinding;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

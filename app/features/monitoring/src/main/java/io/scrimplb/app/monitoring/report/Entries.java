@@ -3,8 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -23,7 +22,7 @@ final class Entries {
     /** Converts one record at a time, so that the records of a long list are not all in memory at once. */
     static ArrayNode write(Stream<? extends Record> records) {
         ArrayNode entries = JsonNodeFactory.instance.arrayNode();
-        records.forEachOrdered(record -> entries.add(JsonBinding.STANDARD.toTree(record)));
+        records.forEachOrdered(record -> entries.add(Json.tree(record)));
         return entries;
     }
 
@@ -35,8 +34,8 @@ final class Entries {
         List<T> records = new ArrayList<>();
         for (JsonNode entry : entries) {
             try {
-                records.add(JsonBinding.STANDARD.fromTree(entry, type));
-            } catch (JsonBindingException e) {
+                records.add(Json.read(entry, type));
+            } catch (IllegalArgumentException e) {
                 LOG.debug("skipped an unreadable {}: {}", type.getSimpleName(), e.getMessage());
             }
         }

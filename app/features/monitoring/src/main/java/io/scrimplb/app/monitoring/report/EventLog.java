@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -148,7 +148,7 @@ public final class EventLog {
                         entry.time.toString(),
                         event.severity().name(),
                         event.kind(),
-                        JsonBinding.STANDARD.toText(event.target()),
+                        Json.text(event.target()),
                         event.message(),
                         event.revision())) {
                     out.writeUTF(text);
@@ -166,7 +166,7 @@ public final class EventLog {
                     new ClusterEvent(
                             ClusterEvent.Severity.valueOf(in.readUTF()),
                             in.readUTF().intern(),
-                            JsonBinding.STANDARD.fromText(in.readUTF(), ClusterEvent.Target.class),
+                            Json.read(in.readUTF(), ClusterEvent.Target.class),
                             in.readUTF(),
                             in.readUTF())));
         }

@@ -1,10 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonLimits;
-import io.scrimplb.io.JsonTrees;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -34,8 +35,7 @@ record FleetRequest(FleetPart part, String argument) {
     private static final int MAX_QUEUED_REQUESTS = 16;
     private static final Duration RESEND_INTERVAL = Duration.ofMillis(300);
 
-    private static final JsonTrees JSON = new JsonTrees(
-            JsonLimits.tokens(MAX_TREE_BYTES / JsonLimits.TOKEN_BYTES).build());
+    private static final ObjectReader JSON = Json.reader(JsonLimits.tokens(MAX_TREE_BYTES / JsonLimits.TOKEN_BYTES));
 
     static final Question<FleetRequest, ArrayNode> QUESTION = new Question<>(
                     "fleet",
@@ -48,7 +48,7 @@ record FleetRequest(FleetPart part, String argument) {
     private static String compress(ArrayNode entries) {
         ByteArrayOutputStream compressed = new ByteArrayOutputStream();
         try (GZIPOutputStream out = new GZIPOutputStream(compressed)) {
-            out.write(JSON.writeValueAsBytes(entries));
+            out.write(Json.bytes(entries));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -18,7 +18,7 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Member;
 import java.lang.ref.WeakReference;
@@ -365,7 +365,7 @@ public final class FleetView implements Feature {
             entry.put("answered", byName.containsKey(member.handle()));
             ProcessEntry process = processes.get(member.handle());
             if (process != null) {
-                entry.setAll(JsonBinding.STANDARD.toTree(process.forClient()));
+                entry.setAll(Json.tree(process.forClient()));
                 entry.put(
                         "share",
                         all == 0 ? 0 : TrafficStats.rounded(process.figures().requestsPerSecond() / all));

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
@@ -70,7 +70,7 @@ final class UsageReports {
         }
         ObjectNode all = entries.insertObject(0);
         writeSteps(UsageLedger.TOTAL, query.span(), all);
-        all.setAll(JsonBinding.STANDARD.toTree(TrafficFigures.forMerging(history.recent())));
+        all.setAll(Json.tree(TrafficFigures.forMerging(history.recent())));
         events.changed().ifPresent(time -> all.put(CHANGED, time.toString()));
         return entries;
     }
@@ -164,7 +164,7 @@ final class UsageReports {
         }
         ObjectNode all = list.insertObject(0);
         ObjectNode totals = sum(mergeSteps(summaries, query.span())).writeTo(all.putObject("totals"));
-        totals.setAll(JsonBinding.STANDARD.toTree(TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class))));
+        totals.setAll(Json.tree(TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class))));
         latest(summaries, CHANGED).ifPresent(time -> all.put(CHANGED, time));
     }
 

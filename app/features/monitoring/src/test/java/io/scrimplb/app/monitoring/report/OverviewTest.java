@@ -19,7 +19,7 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.registry.TestRoutes;
 import io.scrimplb.app.routing.status.ClusterEvent;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.Condition;
@@ -126,7 +126,7 @@ final class OverviewTest {
     }
 
     private JsonNode read(String name, Access role, String... parameters) throws IOException {
-        return new JsonTrees().readTree(get(name, role, Map.of(), parameters).body());
+        return Json.parse(get(name, role, Map.of(), parameters).body());
     }
 
     @Test
@@ -229,8 +229,7 @@ final class OverviewTest {
         int others = get("history", Access.READ, gzip, "span=24h").body().length
                 + get("events", Access.READ, gzip, "limit=30").body().length;
 
-        JsonNode shown =
-                new JsonTrees().readTree(new GZIPInputStream(new ByteArrayInputStream(page.body())).readAllBytes());
+        JsonNode shown = Json.parse(new GZIPInputStream(new ByteArrayInputStream(page.body())).readAllBytes());
         assertThat(shown.path("applications")).hasSize(25);
         assertThat(shown.at("/totals/requests").asInt()).isEqualTo(10_000);
         assertThat(between.get()).isGreaterThan(1_000);

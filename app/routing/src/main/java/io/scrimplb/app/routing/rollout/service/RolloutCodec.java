@@ -7,8 +7,8 @@ import io.scrimplb.app.routing.rollout.RolloutMessage;
 import io.scrimplb.app.routing.rollout.RolloutMessage.Reach;
 import io.scrimplb.app.routing.rollout.RolloutState;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.app.routing.rollout.VersionSample;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import java.time.Duration;
 import java.util.List;
@@ -25,53 +25,76 @@ import java.util.stream.Stream;
 final class RolloutCodec {
     private static final int FORMAT = 1;
 
-    /** Writes enum constants in upper case, because existing state files have them in that form. */
-    private static final JsonBinding BINDING = JsonBinding.STANDARD
-            .with(ApplicationVersion.class, String.class, ApplicationVersion::text, ApplicationVersion::of)
-            .with(LatencyDistribution.class, Buckets.class, Buckets::of, Buckets::toDistribution)
-            .with(Mark.Kind.class, String.class, Mark.Kind::name, Mark.Kind::valueOf)
-            .with(Reach.class, String.class, Reach::name, Reach::valueOf);
-
     private record Line(
             @JsonProperty("v") int format,
             String application,
             long decidedAt,
-            ApplicationVersion current,
+            String current,
             long chosenAt,
             long since,
-            ApplicationVersion canary,
+            String canary,
             int step,
             long stepAt,
             List<MarkedVersion> marks,
             List<MarkedVersion> rollBacks,
             Reach reach,
-            List<ApplicationVersion> serving,
-            Optional<RolloutMessage.Evidence> evidence,
+            List<String> serving,
+            Optional<Evidence> evidence,
             Optional<Duration> knownFor) {
         RolloutMessage toMessage() {
             RolloutState state = new RolloutState(
                     Math.max(0, decidedAt),
-                    new RolloutState.Choice(current, chosenAt, Math.max(0, since)),
-                    new RolloutState.Step(canary, Math.max(0, step), stepAt),
+                    new RolloutState.Choice(ApplicationVersion.of(current), chosenAt, Math.max(0, since)),
+                    new RolloutState.Step(ApplicationVersion.of(canary), Math.max(0, step), stepAt),
                     MarkedVersion.toMap(marks),
                     MarkedVersion.toMap(rollBacks));
             return new RolloutMessage(
-                    application, state, serving, reach, evidence, knownFor.orElse(RolloutMessage.ALWAYS));
+                    application,
+                    state,
+                    serving.stream().map(ApplicationVersion::of).toList(),
+                    reach,
+                    evidence.map(Evidence::toEvidence),
+                    knownFor.orElse(RolloutMessage.ALWAYS));
         }
     }
 
     private record MarkedVersion(
-            ApplicationVersion version, @JsonUnwrapped Mark mark) {
+            String version, @JsonUnwrapped Mark mark) {
         static List<MarkedVersion> listOf(SortedMap<ApplicationVersion, Mark> marks) {
             return marks.entrySet().stream()
-                    .map(entry -> new MarkedVersion(entry.getKey(), entry.getValue()))
+                    .map(entry -> new MarkedVersion(entry.getKey().text(), entry.getValue()))
                     .toList();
         }
 
         static SortedMap<ApplicationVersion, Mark> toMap(List<MarkedVersion> list) {
             SortedMap<ApplicationVersion, Mark> marks = new TreeMap<>();
-            list.forEach(marked -> marks.put(marked.version(), marked.mark()));
+            list.forEach(marked -> marks.put(ApplicationVersion.of(marked.version()), marked.mark()));
             return marks;
+        }
+    }
+
+    private record Evidence(String version, Sample current, Sample canary, boolean fit) {
+        static Evidence of(RolloutMessage.Evidence evidence) {
+            return new Evidence(
+                    evidence.version().text(),
+                    Sample.of(evidence.current()),
+                    Sample.of(evidence.canary()),
+                    evidence.fit());
+        }
+
+        RolloutMessage.Evidence toEvidence() {
+            return new RolloutMessage.Evidence(
+                    ApplicationVersion.of(version), current.toSample(), canary.toSample(), fit);
+        }
+    }
+
+    private record Sample(long requests, long failures, Buckets latencies) {
+        static Sample of(VersionSample sample) {
+            return new Sample(sample.requests(), sample.failures(), Buckets.of(sample.latencies()));
+        }
+
+        VersionSample toSample() {
+            return new VersionSample(requests, failures, latencies.toDistribution());
         }
     }
 
@@ -99,21 +122,21 @@ final class RolloutCodec {
      */
     static String write(RolloutMessage message) {
         RolloutState state = message.state();
-        return BINDING.toText(new Line(
+        return Json.text(new Line(
                 FORMAT,
                 message.application(),
                 state.decidedAt(),
-                state.choice().version(),
+                state.choice().version().text(),
                 state.choice().at(),
                 state.choice().since(),
-                state.step().canary(),
+                state.step().canary().text(),
                 state.step().passed(),
                 state.step().at(),
                 MarkedVersion.listOf(state.marks()),
                 MarkedVersion.listOf(state.rollBacks()),
                 message.reach(),
-                message.serving(),
-                message.evidence(),
+                message.serving().stream().map(ApplicationVersion::text).toList(),
+                message.evidence().map(Evidence::of),
                 message.knownFor().compareTo(RolloutMessage.ALWAYS) < 0
                         ? Optional.of(message.knownFor())
                         : Optional.empty()));
@@ -125,9 +148,9 @@ final class RolloutCodec {
 
     private static Stream<RolloutMessage> readLine(String text) {
         try {
-            Line line = BINDING.fromText(text, Line.class);
+            Line line = Json.read(text, Line.class);
             return line.format() == FORMAT ? Stream.of(line.toMessage()) : Stream.empty();
-        } catch (JsonBindingException notUnderstood) {
+        } catch (IllegalArgumentException notUnderstood) {
             return Stream.empty();
         }
     }

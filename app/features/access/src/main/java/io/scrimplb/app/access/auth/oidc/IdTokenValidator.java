@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Clock;
 import java.time.Duration;
@@ -46,7 +46,6 @@ final class IdTokenValidator {
 
     private final String clientId;
     private final Clock clock;
-    private final JsonTrees json = new JsonTrees();
     private List<JsonWebKey> keys = List.of();
     private Instant fetched = Instant.EPOCH;
     private Instant refetched = Instant.EPOCH;
@@ -74,7 +73,7 @@ final class IdTokenValidator {
         }
         JsonNode claims;
         try {
-            claims = json.readTree(signed().setExpectedIssuer(issuer)
+            claims = Json.parse(signed().setExpectedIssuer(issuer)
                     .setExpectedAudience(clientId)
                     .setRequireSubject()
                     .setRequireExpirationTime()
@@ -106,7 +105,7 @@ final class IdTokenValidator {
 
     private void fetch(KeySource source) throws IOException {
         try {
-            keys = new JsonWebKeySet(json.text(source.fetch())).getJsonWebKeys();
+            keys = new JsonWebKeySet(Json.text(source.fetch())).getJsonWebKeys();
             fetched = clock.instant();
         } catch (JoseException | ClassCastException bad) {
             throw new IOException("the provider's 'jwks_uri' does not return a key set", bad);

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.BoundedHttpClient;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.io.IOException;
 import java.net.http.HttpRequest;
@@ -33,7 +33,6 @@ final class ProviderClient {
     private final LoginConfig.Oidc config;
     private final IdTokenValidator validator;
     private final BoundedHttpClient http;
-    private final JsonTrees json = new JsonTrees();
 
     ProviderClient(LoginConfig.Oidc config, Clock clock) throws IOException {
         this.config = config;
@@ -149,7 +148,7 @@ final class ProviderClient {
                     + "; check that the provider is running and that the issuer setting is correct");
         }
         try {
-            JsonNode document = json.readTree(reply.body());
+            JsonNode document = Json.parse(reply.body());
             if (document.isObject()) {
                 return document;
             }

@@ -3,7 +3,7 @@ package io.scrimplb.app.access.auth.oidc;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.core.certificates.JdkCrypto;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -36,8 +36,6 @@ public final class TestProvider implements AutoCloseable {
     /** With characters that a header has to encode. */
     public static final String SECRET = "a secret: with+signs/100%";
 
-    private static final JsonTrees JSON = new JsonTrees();
-
     /** Makes the ID token from its claims. */
     public interface Signer {
         String sign(String claims) throws JoseException;
@@ -64,7 +62,7 @@ public final class TestProvider implements AutoCloseable {
         this.clock = clock;
         try {
             // The first signature of a JVM is slow, and the client's time is limited.
-            sign(JSON.text(JSON.readTree("{}")));
+            sign(Json.text(Json.parse("{}")));
         } catch (JoseException e) {
             throw new IOException(e);
         }
@@ -122,7 +120,7 @@ public final class TestProvider implements AutoCloseable {
     public String authorize(String loginUrl, Consumer<ObjectNode> change) {
         Map<String, String> request = parameters(loginUrl);
         long now = clock.instant().getEpochSecond();
-        ObjectNode claims = JSON.createObjectNode()
+        ObjectNode claims = Json.object()
                 .put("iss", issuer)
                 .put("aud", request.get("client_id"))
                 .put("sub", "u-1")
@@ -146,11 +144,11 @@ public final class TestProvider implements AutoCloseable {
     }
 
     private void answer(HttpExchange exchange) throws IOException {
-        ObjectNode body = JSON.createObjectNode();
+        ObjectNode body = Json.object();
         int status = 200;
         switch (away ? "" : exchange.getRequestURI().getPath()) {
             case "/.well-known/openid-configuration" -> describe(body);
-            case "/keys" -> body = (ObjectNode) JSON.readTree(new JsonWebKeySet(key).toJson());
+            case "/keys" -> body = (ObjectNode) Json.parse(new JsonWebKeySet(key).toJson());
             case "/token" -> status = token(exchange, body);
             case "/userinfo" -> {
                 String access = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
@@ -159,7 +157,7 @@ public final class TestProvider implements AutoCloseable {
             }
             default -> status = 502;
         }
-        LocalHttp.text(exchange, status, JSON.text(body));
+        LocalHttp.text(exchange, status, Json.text(body));
     }
 
     private void describe(ObjectNode document) {
@@ -192,7 +190,7 @@ public final class TestProvider implements AutoCloseable {
             return 400;
         }
         try {
-            String token = signer.sign(JSON.text(grant.claims()));
+            String token = signer.sign(Json.text(grant.claims()));
             secrets.add(token);
             body.put("id_token", token).put("access_token", secret());
             return 200;

@@ -24,7 +24,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.io.JsonTrees;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -84,7 +84,6 @@ public final class EngineClient implements AutoCloseable {
         void event(JsonNode event);
     }
 
-    private final JsonTrees json = new JsonTrees();
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
     private final EventLoop loop = loops.loops().get(0).executor();
     private volatile @Nullable SocketAddress socket;
@@ -250,7 +249,7 @@ public final class EngineClient implements AutoCloseable {
                     throw new IOException("its response is larger than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
                 }
                 if (events != null && line > 0) {
-                    events.event(json.readTree(body.toByteArray()));
+                    events.event(Json.parse(body.toByteArray()));
                     body.reset();
                 }
             }
@@ -258,12 +257,12 @@ public final class EngineClient implements AutoCloseable {
 
         private JsonNode answer() throws IOException {
             if (status == HttpURLConnection.HTTP_NOT_FOUND && mayBeMissing) {
-                return json.readTree("");
+                return Json.parse("");
             }
             if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
                 throw new IOException("it returned " + status + " " + QuotedText.printable(excerpt()));
             }
-            return json.readTree(body.toByteArray());
+            return Json.parse(body.toByteArray());
         }
 
         private String excerpt() {

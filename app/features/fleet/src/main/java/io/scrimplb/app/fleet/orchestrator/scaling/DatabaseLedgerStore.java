@@ -6,8 +6,7 @@ import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.io.JsonBinding;
-import io.scrimplb.io.JsonBindingException;
+import io.scrimplb.io.Json;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -95,7 +94,7 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
         }
         if (writing.isPresent()) {
             try (PreparedStatement write = open.prepareStatement(WRITE)) {
-                write.setString(1, JsonBinding.STANDARD.toText(writing.get()));
+                write.setString(1, Json.text(writing.get()));
                 write.setString(2, cluster);
                 write.setString(3, self);
                 write.setLong(4, writing.get().version().term());
@@ -115,10 +114,10 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
 
     private Ledger ledger(ResultSet row) throws SQLException {
         try {
-            Ledger content = JsonBinding.STANDARD.fromText(row.getString("ledger"), Ledger.class);
+            Ledger content = Json.read(row.getString("ledger"), Ledger.class);
             Ledger.Version version = new Ledger.Version(row.getLong("term"), row.getLong("serial"));
             return new Ledger(version, content.machines(), content.failures(), content.balancers());
-        } catch (JsonBindingException e) {
+        } catch (IllegalArgumentException e) {
             throw new SQLException("the ledger in scrimp.orchestrator is damaged: " + e.getMessage(), e);
         }
     }

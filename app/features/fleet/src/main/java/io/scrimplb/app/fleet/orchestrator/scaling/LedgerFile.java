@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 
 /** Saves the list of machines that the orchestrator has requested, so that it survives restarts. Not thread-safe. */
@@ -20,7 +20,7 @@ final class LedgerFile implements PrimaryLedgerStore.Disk {
         try {
             return directory
                     .read(NAME)
-                    .map(text -> JsonBinding.STANDARD.fromText(text, Saved.class))
+                    .map(text -> Json.read(text, Saved.class))
                     .orElse(Saved.NONE);
         } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
@@ -33,6 +33,6 @@ final class LedgerFile implements PrimaryLedgerStore.Disk {
 
     @Override
     public void write(Saved saved) throws IOException {
-        directory.write(NAME, JsonBinding.STANDARD.toText(saved));
+        directory.write(NAME, Json.text(saved));
     }
 }

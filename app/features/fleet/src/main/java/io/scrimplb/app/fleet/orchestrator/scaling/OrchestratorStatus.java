@@ -6,7 +6,7 @@ import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import java.time.Duration;
@@ -129,7 +129,7 @@ final class OrchestratorStatus {
             problems.put(problem.object(), problem.withSince(since.getOrDefault(problem.subject(), Instant.now())));
         }
         published = new Published(
-                JsonBinding.STANDARD.toText(status),
+                Json.text(status),
                 List.copyOf(problems.values()),
                 leading.isPresent(),
                 term,

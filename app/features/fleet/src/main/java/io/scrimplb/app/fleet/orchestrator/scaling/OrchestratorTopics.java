@@ -24,9 +24,11 @@ public final class OrchestratorTopics {
     public static final String RETIRE = "orchestrator-retire";
 
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-    private static final Codec<List<String>> STRINGS = Codec.json(
-            texts -> JSON.arrayNode().addAll(texts.stream().map(JSON::textNode).toList()),
-            json -> json.valueStream().map(JsonNode::asText).toList());
+    private static final Codec<List<String>> STRINGS = Codec.of(JsonNode.class)
+            .map(
+                    texts -> JSON.arrayNode()
+                            .addAll(texts.stream().map(JSON::textNode).toList()),
+                    json -> json.valueStream().map(JsonNode::asText).toList());
 
     /**
      * Signals that the sender is running an orchestrator.

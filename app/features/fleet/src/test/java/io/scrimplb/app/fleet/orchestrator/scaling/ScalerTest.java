@@ -7,7 +7,7 @@ import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Rule;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
-import io.scrimplb.io.JsonBinding;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
@@ -56,7 +56,7 @@ class ScalerTest {
             LoadSnapshot snapshot = new LoadSnapshot(
                     cpu.keySet().stream().map(Simulation::member).toList(), reports, Map.of(), Map.of());
             scaler.next(ledger, snapshot, true, true, now).ifPresent(step -> {
-                ledger = JsonBinding.STANDARD.fromTree(JsonBinding.STANDARD.toTree(step.ledger()), Ledger.class);
+                ledger = Json.read(Json.tree(step.ledger()), Ledger.class);
                 step.event().ifPresent(event -> events.add(event.kind() + ": " + event.message()));
                 step.call().ifPresent(call -> {
                     calls.add(call);
