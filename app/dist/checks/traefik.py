@@ -13,7 +13,7 @@ IGNORED = {"date", "content-length", "transfer-encoding", "connection", "x-reque
 
 class Echo(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        shown = ("x-test-", "x-forwarded-prefix", "x-forwarded-proto", "authorization", "host")
+        shown = ("x-test-", "x-auth-", "x-forwarded-prefix", "x-forwarded-proto", "authorization", "host")
         headers = sorted(f"{name}: {value}" for name, value in self.headers.items() if name.lower().startswith(shown))
         body = "\n".join([f"application got {self.command} {self.path}", *headers]).ljust(4000).encode()
         self.send_response(302 if self.path == "/leave" else 200)
@@ -33,7 +33,17 @@ def login(credentials):
     return {"Authorization": "Basic " + base64.b64encode(credentials.encode()).decode(), "X-Test-User": "forged"}
 
 
+# Stands for the cookie that oauth2-proxy sets after a login.
+SESSION = {"Cookie": "session"}
+
 CASES = [
+    *[(401, "GET https sso " + path, {}) for path in ("/", "/ap", "/api/keys", "/api/keys.json")],
+    (401, "POST https sso /", {"X-Auth-Request-User": "forged", "Cookie": "_oauth2_proxy=forged"}),
+    (401, "GET https sso /", login("ben:wrong")),
+    (200, "GET https sso /", {**login("ben:other"), "X-Auth-Request-User": "forged"}),
+    *[(200, "GET https sso " + path, SESSION) for path in ("/a?b=c", "/api/keys", "/api/keys.json")],
+    (200, "GET https sso /api", {}),
+    (200, "POST https sso /api/a", {"Authorization": "Bearer token"}),
     (200, "GET https move-plain /", {"Accept-Encoding": "gzip"}),
     (404, "GET https lan /", {}),
     (301, "GET http auth /a?b=c", {}),
@@ -73,6 +83,11 @@ def ask(address, request, headers):
         connection = http.client.HTTPSConnection(address, timeout=60, context=ssl._create_unverified_context())
     else:
         connection = http.client.HTTPConnection(address, timeout=60)
+    if headers is SESSION:
+        form = {"Host": host + ".example.com", "Content-Type": "application/x-www-form-urlencoded"}
+        connection.request("POST", "/oauth2/sign_in", "username=ben&password=other", form)
+        headers = {"Cookie": connection.getresponse().getheader("Set-Cookie", "").split(";")[0]}
+        connection.close()
     connection.request(method, path, headers={"Host": host + ".example.com", **headers})
     response = connection.getresponse()
     body = response.read()

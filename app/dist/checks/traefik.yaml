@@ -14,6 +14,7 @@ services:
       - /move/traefik
       - --providers.docker.exposedbydefault=false
       - --providers.docker.defaultrule=Host(`move-{{ index .Labels "com.docker.compose.service" }}.example.com`)
+      - --providers.file.filename=/move/file.yaml
       - --entrypoints.web.address=:80
       - --entrypoints.websecure.address=:443
       - --entrypoints.websecure.http.tls=true
@@ -138,3 +139,34 @@ services:
       - traefik.http.routers.preferred.rule=Host(`priority.example.com`)
       - traefik.http.routers.preferred.middlewares=preferred
       - traefik.http.middlewares.preferred.headers.customRequestHeaders.X-Test-Router=preferred
+  oauth:
+    <<: *application
+    command:
+      - /move/oauth2-proxy
+      - --http-address=:4180
+      - --client-id=unused
+      - --client-secret=unused
+      - --email-domain=*
+      - --htpasswd-file=/move/htpasswd
+      - --cookie-secret=0123456789abcdef0123456789abcdef
+      - --reverse-proxy
+      - --set-xauthrequest
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.oauth.rule=Host(`sso.example.com`) && PathPrefix(`/oauth2/`)
+      - traefik.http.services.oauth.loadbalancer.server.port=4180
+      - traefik.http.middlewares.oauth.forwardauth.address=http://oauth:4180/oauth2/auth
+      - traefik.http.middlewares.oauth.forwardauth.trustForwardHeader=true
+      - traefik.http.middlewares.oauth.forwardauth.authResponseHeaders=X-Auth-Request-User
+      - traefik.http.middlewares.secured.chain.middlewares=oauth,retry@file
+  sso:
+    <<: *application
+    labels:
+      - traefik.enable=true
+      - traefik.http.routers.sso.rule=Host(`sso.example.com`)
+      - traefik.http.routers.sso.middlewares=secured@docker
+      - traefik.http.routers.sso-api.rule=Host(`sso.example.com`) && PathPrefix(`/api`)
+      - traefik.http.routers.sso-api.middlewares=upload
+      - traefik.http.routers.sso-keys.rule=Host(`sso.example.com`) && PathPrefix(`/api/keys`)
+      - traefik.http.routers.sso-keys.middlewares=oauth
+      - traefik.http.middlewares.upload.buffering.maxRequestBodyBytes=1000

@@ -5,6 +5,7 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -75,6 +77,83 @@ class DnsChallengeIT {
 
         assertThat(admin.status().path("certificates").findValuesAsText("name"))
                 .containsExactlyInAnyOrder("example.com", "*.example.com", "*.example.org");
+    }
+
+    @Test
+    void aBackendsContainerBringsItsWildcardAndItsMappedLogin() throws Exception {
+        Knot knot = new Knot("127.0.0.1", Ports.any());
+        knot.start(rig, List.of(), directory);
+        Admin admin = start(acme(knot.port(), knot.port(), provider(knot), "example.com"));
+        ScriptedEngine engine = rig.closing(new ScriptedEngine(directory));
+        engine.listen();
+        engine.run(ScriptedEngine.container(
+                "wiki",
+                "127.0.0.2",
+                Ports.any(),
+                "traefik.http.routers.wiki.rule=Host(`wiki.example.com`)",
+                "traefik.http.routers.wiki.middlewares=sso@file",
+                "traefik.http.routers.wiki.tls.domains[0].main=*.example.com"));
+        rig.closing(Backend.start(Site.load(member("""
+                "cluster-secret": "%s", "admin-address": "off",
+                "backend-config": {"docker": {"socket": "unix:%s", "labels": "traefik", "traefik-confirmed": true,
+                  "middlewares": {"sso@file": [{"auth": {"login": "portal"}}]}}}
+                """.formatted(secret.reveal(), engine.socket())), Role.BACKEND)));
+
+        awaitCertificates(admin, "*.example.com");
+
+        assertThat(admin.status().path("certificates").findValuesAsText("name"))
+                .containsExactlyInAnyOrder("example.com", "*.example.com");
+        assertThat(admin.status().toString()).contains("refers to the login portal");
+    }
+
+    @Test
+    void theManualsLegoScriptOrdersAndRenewsAWildcard() throws Exception {
+        Rig.find("lego", "lego");
+        Knot knot = new Knot("127.0.0.1", Ports.any());
+        knot.start(rig, List.of(), directory);
+        Pebble pebble = startAuthority(knot.port());
+        String page = Files.readString(Path.of("docs/how-to/https.md")).replace("/var/lib/lego", directory + "/lego");
+        String nameServer = "127.0.0.1:" + knot.port();
+        String script = page.substring(page.indexOf("#!/bin/sh"))
+                .split("```", -1)[0]
+                .replace("chgrp -R scrimplb", "chgrp -R $(id -g)")
+                .replace("=renew", "='renew --days 99 --no-random-sleep'")
+                .replace(
+                        "--dns desec",
+                        "--dns rfc2136 --dns.disable-cp --dns.resolvers " + nameServer + " --server "
+                                + pebble.directoryUrl());
+        Map<String, String> environment = Map.of(
+                "LEGO_CA_CERTIFICATES",
+                pebble.roots().toString(),
+                "RFC2136_NAMESERVER",
+                nameServer,
+                "RFC2136_TSIG_KEY",
+                "scrimp",
+                "RFC2136_TSIG_ALGORITHM",
+                "hmac-sha256.",
+                "RFC2136_TSIG_SECRET",
+                Knot.SECRET);
+
+        assertThat(rig.installed("sh", "dash", directory, environment, "-c", script)
+                        .awaitExit())
+                .isZero();
+        Admin admin = start("""
+                "https-redirect-port": "off", "certificates": [%s]
+                """.formatted(page.lines()
+                .filter(line -> line.contains("_.example.com.key"))
+                .findFirst()
+                .orElseThrow()));
+        Waiting.until(
+                "the wildcard",
+                () -> admin.status().path("certificates").toString().contains("*.example.com"));
+        String first = admin.status().at("/certificates/0/not-after").asText();
+
+        assertThat(rig.installed("sh", "dash", directory, environment, "-c", script)
+                        .awaitExit())
+                .isZero();
+        Waiting.until(
+                "the renewed wildcard",
+                () -> admin.status().at("/certificates/0/not-after").asText().compareTo(first) > 0);
     }
 
     @Test
@@ -135,8 +214,7 @@ class DnsChallengeIT {
         }
     }
 
-    /** Starts the authority, and returns the keys of a load balancer that orders there. */
-    private String acme(int dnsOfAuthority, int resolver, String provider, String... domains) throws Exception {
+    private Pebble startAuthority(int dnsOfAuthority) throws Exception {
         Pebble pebble = rig.closing(Pebble.startOrSkip(
                 directory,
                 List.of(),
@@ -145,6 +223,12 @@ class DnsChallengeIT {
                 Duration.ofDays(90),
                 "127.0.0.1"));
         pebble.root();
+        return pebble;
+    }
+
+    /** Starts the authority, and returns the keys of a load balancer that orders there. */
+    private String acme(int dnsOfAuthority, int resolver, String provider, String... domains) throws Exception {
+        Pebble pebble = startAuthority(dnsOfAuthority);
         return """
                 "acme": {"email": "me@example.com", "agree-to-terms": true, "directory": "%s", "ca": "%s",
                          "challenge": "dns-01", "dns": {%s, "resolvers": "127.0.0.1:%d"}},

@@ -212,6 +212,9 @@ public final class SchemaReader {
             Optional<?> read = type.value() instanceof ScalarType<?> scalarType && !isReported(entry.value())
                     ? scalar(scalarType, entry.value(), name)
                     : convert(type.value(), secret, entry.value(), name);
+            if (key.filter(converted::containsKey).isPresent()) {
+                problems.add(entry.keyOrigin(), name, "is set twice in different spellings; remove one");
+            }
             read.ifPresent(value -> key.ifPresent(valid -> converted.put((String) valid, value)));
             // Mask the value for display. In a map with user-defined keys, such as HTTP headers, any entry could hold a
             // credential.

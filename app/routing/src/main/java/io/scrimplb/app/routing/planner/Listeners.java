@@ -243,17 +243,21 @@ final class Listeners {
         routes.forEach((route, target) -> {
             Route asked = localHttps.containsKey(route) ? route.withPort(claims.defaultListenPort()) : route;
             MergedApplication application = assignment.served().get(asked);
-            Source source = application != null
-                    ? application.first().source()
+            Candidate owner = application != null
+                    ? application.first()
                     : assignment.heldBack().get(asked);
-            if (source != null
+            if (owner != null
                     && route.kind() == Route.Kind.HTTP
                     && isEncrypted(route.port())
                     && !target.upstream().equals(RouteSpec.NOBODY)) {
+                String wildcard = CertificateNames.wildcard(route.host());
+                boolean covered =
+                        owner.settings().wildcards().contains(wildcard) && !CertificateNames.isLocal(wildcard);
+                String name = covered ? wildcard : route.host();
                 hosts.merge(
-                        route.host(),
-                        source.isLimited() ? source.claims() : Claims.UNLIMITED,
-                        (first, next) -> next.unlimited() ? next : first);
+                        name,
+                        owner.source().isLimited() ? owner.source().claims() : Claims.UNLIMITED,
+                        (first, next) -> next.unlimited() || !first.allowsDomain(name) ? next : first);
             }
         });
         if (claims.servesConsole()) {

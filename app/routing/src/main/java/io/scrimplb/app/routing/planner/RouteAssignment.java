@@ -37,8 +37,8 @@ final class RouteAssignment {
     /** The routes that answer 503, each with the name of the application that they are closed for. */
     private final SortedMap<Route, String> closed = new TreeMap<>(Route.ORDER);
 
-    /** The routes that a guard keeps from an application, each with the source of that application. */
-    private final Map<Route, Source> heldBack = new HashMap<>();
+    /** The routes that a guard keeps from an application, each with the definition of that application. */
+    private final Map<Route, Candidate> heldBack = new HashMap<>();
 
     // The first route of a port, or of a host on a port, decides its protocol.
     private final Map<ListenPort, Route> firstOnPort = new HashMap<>();
@@ -174,7 +174,7 @@ final class RouteAssignment {
 
     private Optional<Obstacle> guard(Candidate candidate, Route route) {
         Optional<String> guardedFor = guards.obstacle(candidate, route);
-        guardedFor.ifPresent(name -> heldBack.putIfAbsent(route, candidate.source()));
+        guardedFor.ifPresent(name -> heldBack.putIfAbsent(route, candidate));
         return guardedFor.map(name -> RegistryProblem.ROUTE_PROTECTED.obstacle(name, tls.url(route)));
     }
 
@@ -288,7 +288,7 @@ final class RouteAssignment {
         return closed;
     }
 
-    Map<Route, Source> heldBack() {
+    Map<Route, Candidate> heldBack() {
         return heldBack;
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config.application;
 
+import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -71,6 +72,14 @@ public final class ApplicationLabels {
     public static Optional<Application> placeholder(String container, Map<String, String> labels) {
         ApplicationLabels reader = new ApplicationLabels(container);
         return reader.values(reader.tree(labels)).flatMap(ApplicationSchema::placeholder);
+    }
+
+    /** Reports what a valid entry of {@code filters} could not say in a label, such as the name of a file. */
+    public static void checkFilter(Values entry, ProblemList problems) {
+        var type = (ObjectType) FilterSchema.FILTERS.element();
+        if (problems.isEmpty()) {
+            new SchemaReader(problems, DocumentSchema::typeOf).read(type, entry.written(type.keys()), entry.path());
+        }
     }
 
     private ConfigNode tree(Map<String, String> labels) {

@@ -27,9 +27,15 @@ import java.util.function.Function;
  * @param queue the request limit per endpoint and the queueing of excess requests
  * @param filters the filters applied to every request, in order
  * @param rollout how traffic moves to new versions
+ * @param wildcards the certificates to order in place of the domains that they cover
  */
 public record ApplicationSettings(
-        BalancePolicy balance, HealthSpec health, QueueSpec queue, List<FilterSpec> filters, RolloutSettings rollout) {
+        BalancePolicy balance,
+        HealthSpec health,
+        QueueSpec queue,
+        List<FilterSpec> filters,
+        RolloutSettings rollout,
+        List<String> wildcards) {
     private static final Map<String, Function<ApplicationSettings, Object>> GETTERS = Map.ofEntries(
             getter(BalanceSchema.BALANCE, all -> all.balance),
             getter(RolloutSchema.ROLLOUT, all -> all.rollout),
@@ -47,6 +53,7 @@ public record ApplicationSettings(
 
     public ApplicationSettings {
         filters = List.copyOf(filters);
+        wildcards = List.copyOf(wildcards);
     }
 
     /** Returns whether a load balancer announces this key to its parents. */

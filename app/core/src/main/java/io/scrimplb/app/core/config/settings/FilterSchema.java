@@ -219,7 +219,7 @@ public final class FilterSchema {
             .filter(kind -> !kind.matches(ALLOW.name()) && !kind.matches(DENY.name()))
             .toList();
 
-    static final ListType<Values> FILTERS = new ListType<>(
+    public static final ListType<Values> FILTERS = new ListType<>(
             "filters",
             new ObjectType(
                             false,
@@ -273,7 +273,7 @@ public final class FilterSchema {
     }
 
     /** Splits a valid entry of {@link #FILTERS} into its filters, each with the conditions of the entry. */
-    static List<SettingsLayer.Filter> byKind(Values entry) {
+    public static List<SettingsLayer.Filter> byKind(Values entry) {
         List<SettingsLayer.Filter> filters = new ArrayList<>();
         for (Key<?> kind : KINDS) {
             if (entry.has(kind)) {

@@ -177,6 +177,12 @@ public final class SettingsSchema {
             "Redirects to HTTPS with status 302 or 307, which browsers do not remember, instead of 301 or 308."
                     + " Off by default.");
 
+    static final Key<List<String>> WILDCARDS = Key.of(
+            "wildcards",
+            NetworkTypes.WILDCARDS,
+            "Wildcard certificates to order in place of the application's domains that they cover. To set this"
+                    + " for all applications, use acme.wildcards.");
+
     /** The filters for all applications. They cannot be overridden, and run before each application's own filters. */
     public static final Key<List<Values>> FILTERS = Key.of(
             SettingsLayer.FILTERS,
@@ -217,6 +223,7 @@ public final class SettingsSchema {
                     .withOwnKey(ErrorPageSchema.OWN_ERROR_PAGES),
             Setting.of(PLAIN_HTTP, Trait.NEEDS_HTTP),
             Setting.of(TEMPORARY_REDIRECT, Trait.NEEDS_HTTP),
+            Setting.of(WILDCARDS, Trait.NO_DEFAULT).withOwnKey(WILDCARDS),
             // Hide these filters from parent load balancers, so that they are not applied twice.
             Setting.of(FILTERS, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
@@ -305,7 +312,8 @@ public final class SettingsSchema {
                         need(all, QUEUE_SIZE),
                         need(all, QUEUE_TIMEOUT)),
                 filters(all),
-                all.find(RolloutSchema.ROLLOUT.name(), RolloutSettings.class).orElse(RolloutSettings.DEFAULT));
+                all.find(RolloutSchema.ROLLOUT.name(), RolloutSettings.class).orElse(RolloutSettings.DEFAULT),
+                need(all, WILDCARDS));
     }
 
     /** Returns the listed filters together with the filters that implement other settings. */

@@ -69,7 +69,12 @@ final class ApplicationDefaultsTest {
     void thePresetsOfTheConfigurationAreThoseOfTheProxy() {
         assertThat(BUILT_IN)
                 .isEqualTo(new ApplicationSettings(
-                        BalancePolicy.P2C, HealthSpec.DEFAULT, QueueSpec.DEFAULT, List.of(), RolloutSettings.DEFAULT));
+                        BalancePolicy.P2C,
+                        HealthSpec.DEFAULT,
+                        QueueSpec.DEFAULT,
+                        List.of(),
+                        RolloutSettings.DEFAULT,
+                        List.of()));
     }
 
     @Test
@@ -112,7 +117,8 @@ final class ApplicationDefaultsTest {
                                         new HeaderEditSpec(Map.of(), Map.of(), List.of("Server"))),
                                 new RateLimitSpec(10, Duration.ofMinutes(1), 10, "X-Api-Key"),
                                 new BodyLimitFilter(1 << 20)),
-                        RolloutSettings.DEFAULT));
+                        RolloutSettings.DEFAULT,
+                        List.of()));
     }
 
     @Test

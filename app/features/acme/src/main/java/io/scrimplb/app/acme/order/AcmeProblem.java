@@ -23,21 +23,24 @@ public enum AcmeProblem implements ProblemCode {
             "{name} is a private or reserved IP address, for which no public CA issues certificates.",
             "Use a domain name or a public address, or provide a certificate file. If the CA is your own, set"
                     + " acme.private.")),
-    ACME_ADDRESS_NOT_GRANTED(error(
-            "certificate",
-            "No certificate can be ordered for {name}",
-            "{name} is an IP address, and the token of the application's backend does not list it.",
-            "Use a domain name, or give the backend a token that lists the address among its domains.")),
+    ACME_HOST_NOT_GRANTED(
+            error(
+                    "certificate",
+                    "No certificate can be ordered for {name}",
+                    "The token of the application's backend does not list {name}.",
+                    "Give the backend a token that lists it among its domains. A wildcard can be added to acme.wildcards instead.")),
     ACME_HOST_PRIVATE(error(
             "certificate",
             "No certificate can be ordered for {name}",
             "{name} ends in .{suffix}, for which no public CA issues certificates.",
             "Use a public domain, or provide a certificate file.")),
-    ACME_WILDCARD_NEEDS_DNS(error(
-            "certificate",
-            "No certificate can be ordered for {name}",
-            "{name} is a wildcard, which can be validated only through DNS.",
-            "Configure acme.dns or acme.dns-hook.")),
+    ACME_WILDCARD_NEEDS_DNS(
+            error(
+                    "certificate",
+                    "No certificate can be ordered for {name}",
+                    "{name} is a wildcard, which can be validated only through DNS.",
+                    "Configure acme.dns or acme.dns-hook, or provide a certificate file. If the wildcard comes from Traefik's"
+                            + " tls.domains, setting docker.traefik-wildcards to false orders each host instead, which makes its name public.")),
     ACME_TOO_MANY_HOSTS(error(
             "certificate",
             "No certificate can be ordered for {name}",

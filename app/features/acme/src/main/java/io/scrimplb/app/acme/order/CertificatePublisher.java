@@ -82,7 +82,7 @@ final class CertificatePublisher {
         Set<String> valid = state.certificates().validHosts(state.now());
         state.wanted(WantedCertificates.of(
                         held.keySet(), files, valid, settings.dns().isPresent(), settings.privateAuthority())
-                .withOnlyGrantedAddresses(held));
+                .withOnlyGranted(held));
         List<CertificateEntry> entries = new ArrayList<>();
         Set<String> shown = new HashSet<>();
         for (IssuedCertificate certificate : state.certificates().all()) {

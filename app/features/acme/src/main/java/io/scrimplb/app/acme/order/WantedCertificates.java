@@ -171,19 +171,19 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
     }
 
     /**
-     * Returns a copy that refuses each IP address of a limited backend whose token does not list that exact address. The
+     * Returns a copy that refuses each wildcard beyond the token of a limited backend, and each IP address unless the token lists that exact address. The
      * certificate for an address is presented to all clients that send no server name, so it affects other domains.
      *
      * @param rights the permissions of each host's owner
      */
-    WantedCertificates withOnlyGrantedAddresses(Map<String, Claims> rights) {
+    WantedCertificates withOnlyGranted(Map<String, Claims> rights) {
         var granted = new WantedCertificates(new TreeSet<>(hosts), new TreeMap<>(refused));
         rights.forEach((host, owner) -> {
-            boolean denied = !owner.allowsAllRoutes()
-                    && !owner.domains().contains(host)
-                    && IpLiteral.parseHost(host).isPresent();
+            boolean denied = IpLiteral.parseHost(host).isPresent()
+                    ? !owner.allowsAllRoutes() && !owner.domains().contains(host)
+                    : !owner.allowsDomain(host);
             if (denied && granted.hosts.remove(host) && granted.refused.size() < MAX_HOSTS) {
-                granted.refused.put(host, AcmeProblem.ACME_ADDRESS_NOT_GRANTED.about(host));
+                granted.refused.put(host, AcmeProblem.ACME_HOST_NOT_GRANTED.about(host));
             }
         });
         return granted;

@@ -182,7 +182,7 @@ class WantedCertificatesTest {
                 Map.of("1.2.3.4", guest, "1.2.3.5", guest, "example.com", guest, "[2a01::1]", Claims.UNLIMITED);
 
         WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), false, false)
-                .withOnlyGrantedAddresses(held);
+                .withOnlyGranted(held);
 
         assertThat(wanted.hosts()).containsExactly("1.2.3.4", "[2a01::1]", "example.com");
         assertThat(wanted.refused()).containsOnlyKeys("1.2.3.5");
@@ -220,5 +220,17 @@ class WantedCertificatesTest {
                 List.of());
 
         assertThat(AcmeSettings.canOrderLocal(acme, "nas.lan")).isEqualTo(expected);
+    }
+
+    @Test
+    void aLimitedBackendGetsNoWildcardBeyondItsToken() {
+        Claims guest = new Claims(List.of("a.example.com", "*.example.org"), List.of(PortRange.ALL));
+        Map<String, Claims> held = Map.of("*.example.com", guest, "*.example.org", guest);
+
+        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), true, false)
+                .withOnlyGranted(held);
+
+        assertThat(wanted.hosts()).containsExactly("*.example.org");
+        assertThat(wanted.refused()).containsOnlyKeys("*.example.com");
     }
 }

@@ -116,6 +116,12 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: {reason}.",
             "Correct the labels and recreate the container.")),
+    CONTAINER_MIDDLEWARE_UNMAPPED(
+            error(
+                    "docker",
+                    "A container on {machine} was refused",
+                    "The container {container} is not served, because its middleware {middleware} has no translation: {reason}.",
+                    "In that machine's configuration file, add this entry to docker.middlewares: {advice} Then restart Scrimp LB.")),
     CONTAINER_UNCONFIRMED(error(
             "docker",
             "A container on {machine} is waiting for confirmation",

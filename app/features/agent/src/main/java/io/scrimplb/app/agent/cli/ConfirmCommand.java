@@ -58,6 +58,7 @@ public record ConfirmCommand(CommandContext context) {
         context.out().print("""
                 Traefik's own configuration is not read, so any protection on its entry points is lost.
                 Containers without traefik.enable=true are included, even if Traefik ignored them.
+                So are containers that its constraints excluded, and those of a second, private Traefik.
                 A container at /admin does not get /admin.php; the container at / gets it, without the protection of /admin.
                 To keep a container private, first give it the label scrimp.enable=false.
                 """);

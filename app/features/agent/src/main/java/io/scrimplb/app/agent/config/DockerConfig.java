@@ -1,10 +1,12 @@
 package io.scrimplb.app.agent.config;
 
 import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.membership.Role;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -17,6 +19,8 @@ import java.util.Set;
  * @param defaultDomain the pattern for the domain of a container that names none
  * @param entrypoints Traefik's public entry points; empty to assume the conventional names
  * @param traefikConfirmed whether Traefik's labels are used without {@code scrimp confirm}
+ * @param traefikWildcards whether the wildcards in Traefik's {@code tls.domains} replace the hosts' own certificates
+ * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}
  */
 public record DockerConfig(
         boolean enabled,
@@ -25,7 +29,9 @@ public record DockerConfig(
         boolean trustImages,
         Optional<String> defaultDomain,
         List<String> entrypoints,
-        boolean traefikConfirmed) {
+        boolean traefikConfirmed,
+        boolean traefikWildcards,
+        Map<String, List<SettingsLayer.Filter>> middlewares) {
     /** The programs whose labels can be read. */
     public enum Labels {
         SCRIMP,
@@ -39,6 +45,12 @@ public record DockerConfig(
     public DockerConfig {
         labels = Set.copyOf(labels);
         entrypoints = List.copyOf(entrypoints);
+        middlewares = Map.copyOf(middlewares);
+    }
+
+    /** Returns a name in lower case and without {@code @docker}. With another suffix, it names a different object. */
+    public static String traefikName(String written) {
+        return written.strip().toLowerCase(Locale.ROOT).replaceFirst("@docker$", "");
     }
 
     public boolean readsTraefik() {

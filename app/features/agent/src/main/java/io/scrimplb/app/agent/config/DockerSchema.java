@@ -3,6 +3,9 @@ package io.scrimplb.app.agent.config;
 import io.scrimplb.app.agent.config.DockerConfig.Labels;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.application.ApplicationLabels;
+import io.scrimplb.app.core.config.settings.FilterSchema;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -13,17 +16,21 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
+import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Defines the Docker settings. Load balancers read them from {@code load-balancer-config.docker}, and backends read
@@ -42,36 +49,57 @@ public final class DockerSchema implements ConfigSection {
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
             "Additional label formats to read. 'traefik' reads Traefik's labels, and 'virtual-host' reads"
                     + " nginx-proxy's environment variables.");
+    private static final Key<SocketAddress> SOCKET = Key.of(
+            "socket",
+            ADDRESS,
+            "Address of the container engine. Default: DOCKER_HOST, otherwise the usual sockets of"
+                    + " Docker and Podman.");
+    private static final Key<Boolean> TRUST_IMAGES = Key.of(
+                    "trust-images",
+                    ScalarTypes.BOOLEAN,
+                    "Whether to trust the labels and variables that a container inherits from its image."
+                            + " If true, the author of any image that you run can choose its application name"
+                            + " and domains.")
+            .defaultsTo("false");
+    private static final Key<String> DEFAULT_DOMAIN = Key.of(
+            "default-domain",
+            new ScalarType<>("domain with {name}", DockerSchema::parseDomainPattern),
+            "Domain of a container that names none and has the label scrimp.enable=true or"
+                    + " traefik.enable=true, such as {name}.example.com. {name} is the application's name.");
+    private static final Key<List<String>> ENTRYPOINTS = Key.of(
+            "entrypoints",
+            new ListType<>("names", ScalarTypes.NAME),
+            "Traefik's public entry points. Routers that use only other entry points are not served."
+                    + " Default: web, websecure, web-secure, http and https.");
+    private static final Key<Boolean> TRAEFIK_CONFIRMED = Key.of(
+                    "traefik-confirmed",
+                    ScalarTypes.BOOLEAN,
+                    "Whether to serve containers by Traefik's labels without waiting for 'scrimp confirm'.")
+            .defaultsTo("false");
+    private static final Key<Boolean> TRAEFIK_WILDCARDS = Key.of(
+                    "traefik-wildcards",
+                    ScalarTypes.BOOLEAN,
+                    "Whether to order the wildcards in Traefik's tls.domains labels. If false, each host gets its own"
+                            + " certificate, and its name appears in the public certificate logs.")
+            .defaultsTo("true");
+    private static final Key<Map<String, List<Values>>> MIDDLEWARES = Key.of(
+            "middlewares",
+            new MapType<>(
+                    "names and lists of filters",
+                    new ScalarType<>("name", DockerConfig::traefikName),
+                    FilterSchema.FILTERS),
+            "Filters that replace Traefik's middlewares, by names such as authelia or errors@file. An empty list"
+                    + " ignores the middleware. Like labels, these filters cannot name files.");
     private static final ObjectType TYPE = ObjectType.withShorthand(
             ENABLED,
-            Key.of(
-                    "socket",
-                    ADDRESS,
-                    "Address of the container engine. Default: DOCKER_HOST, otherwise the usual sockets of"
-                            + " Docker and Podman."),
+            SOCKET,
             LABELS,
-            Key.of(
-                            "trust-images",
-                            ScalarTypes.BOOLEAN,
-                            "Whether to trust the labels and variables that a container inherits from its image."
-                                    + " If true, the author of any image that you run can choose its application name"
-                                    + " and domains.")
-                    .defaultsTo("false"),
-            Key.of(
-                    "default-domain",
-                    new ScalarType<>("domain with {name}", DockerSchema::parseDomainPattern),
-                    "Domain of a container that names none and has the label scrimp.enable=true or"
-                            + " traefik.enable=true, such as {name}.example.com. {name} is the application's name."),
-            Key.of(
-                    "entrypoints",
-                    new ListType<>("names", ScalarTypes.NAME),
-                    "Traefik's public entry points. Routers that use only other entry points are not served."
-                            + " Default: web, websecure, web-secure, http and https."),
-            Key.of(
-                            "traefik-confirmed",
-                            ScalarTypes.BOOLEAN,
-                            "Whether to serve containers by Traefik's labels without waiting for 'scrimp confirm'.")
-                    .defaultsTo("false"));
+            TRUST_IMAGES,
+            DEFAULT_DOMAIN,
+            ENTRYPOINTS,
+            TRAEFIK_CONFIRMED,
+            TRAEFIK_WILDCARDS,
+            MIDDLEWARES);
 
     private final Place place;
     private final Key<Values> key;
@@ -125,7 +153,31 @@ public final class DockerSchema implements ConfigSection {
 
     @Override
     public DockerConfig toConfig(Values docker, Values root) {
-        return docker.to(DockerConfig.class);
+        Map<String, List<SettingsLayer.Filter>> middlewares = new HashMap<>();
+        docker.need(MIDDLEWARES)
+                .forEach((name, entries) -> middlewares.put(
+                        name,
+                        entries.stream()
+                                .flatMap(entry -> FilterSchema.byKind(entry).stream())
+                                .toList()));
+        return new DockerConfig(
+                docker.need(ENABLED),
+                docker.find(SOCKET),
+                Set.copyOf(docker.need(LABELS)),
+                docker.need(TRUST_IMAGES),
+                docker.find(DEFAULT_DOMAIN),
+                docker.need(ENTRYPOINTS),
+                docker.need(TRAEFIK_CONFIRMED),
+                docker.need(TRAEFIK_WILDCARDS),
+                middlewares);
+    }
+
+    @Override
+    public void check(Values docker, Values root, ProblemList problems) {
+        docker.find(MIDDLEWARES)
+                .orElse(Map.of())
+                .values()
+                .forEach(entries -> entries.forEach(entry -> ApplicationLabels.checkFilter(entry, problems)));
     }
 
     private static String parseDomainPattern(String text) throws BadValueException {

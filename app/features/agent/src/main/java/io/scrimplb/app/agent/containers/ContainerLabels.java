@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
-import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.application.ApplicationLabels;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  *     do not go to another application
  * @param service "project/service" for a Compose container, otherwise the container's name
  * @param routers the Traefik routers from which the routes were translated, if any
+ * @param parsed the applications whose labels are valid, even if the container is refused
  */
 record ContainerLabels(
         List<Labelled> applications,
@@ -42,7 +43,8 @@ record ContainerLabels(
         List<Application> closed,
         String service,
         boolean fromTraefik,
-        List<TraefikLabels.Router> routers) {
+        List<TraefikLabels.Router> routers,
+        List<Labelled> parsed) {
     /**
      * An application defined by a container's labels.
      *
@@ -72,14 +74,15 @@ record ContainerLabels(
         }
     }
 
-    static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false, List.of());
+    static final ContainerLabels NONE =
+            new ContainerLabels(List.of(), List.of(), List.of(), "", false, List.of(), List.of());
     static final String COMPOSE = "com.docker.compose.";
 
     /** The labels that identify a Compose service. */
     static final List<String> SERVICE = List.of(COMPOSE + "project", COMPOSE + "service");
 
     private static final String PREFIX = ApplicationLabels.ROOT + ".";
-    private static final int MAX_NAME_CHARS = 64;
+    static final int MAX_NAME_CHARS = 64;
     private static final int MAX_PROBLEMS = 5;
 
     private static final String NAME = "name";
@@ -97,7 +100,7 @@ record ContainerLabels(
     private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
     /** @param shared the definitions that other containers have for the Traefik middlewares that this one names */
-    static ContainerLabels read(Container container, DockerConfig config, Map<String, List<Definition>> shared) {
+    static ContainerLabels read(Container container, DockerConfig config, Shared shared) {
         Map<String, String> own = new HashMap<>();
         container.labels().forEach((label, value) -> {
             if (label.startsWith(PREFIX)) {
@@ -130,6 +133,9 @@ record ContainerLabels(
         List<Problem> problems = new ArrayList<>();
         foreign.refusals().forEach(why -> problems.add(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(shownName, why)));
         boolean fromTraefik = translated && !virtualHost;
+        if (fromTraefik) {
+            problems.addAll(0, traefikLabels.unmapped());
+        }
         Optional<String> lost = traefikLabels
                 .restriction(config, shared)
                 .filter(label -> !fromTraefik || overrides(own, traefik))
@@ -151,6 +157,9 @@ record ContainerLabels(
                 labels.keySet().removeAll(PORT);
             }
             labels.putAll(own);
+            if (config.traefikWildcards() && !shared.wildcards().isEmpty()) {
+                labels.putIfAbsent("wildcards", String.join(",", shared.wildcards()));
+            }
             labels.put(NAME, name(container, own.get(NAME), wanted.size() > 1 || !virtualHost ? part : ""));
             try {
                 applications.add(application(container, labels));
@@ -165,7 +174,8 @@ record ContainerLabels(
                 closed,
                 service(container),
                 fromTraefik,
-                fromTraefik && !has(own, PATHS) ? traefikLabels.routers() : List.of());
+                fromTraefik && !has(own, PATHS) ? traefikLabels.routers() : List.of(),
+                applications);
     }
 
     /** Returns whether the container's own labels would change which requests pass the translated filters. */
@@ -197,7 +207,7 @@ record ContainerLabels(
     ContainerLabels refused(Problem reason) {
         List<Problem> all = new ArrayList<>(problems);
         all.add(reason);
-        return new ContainerLabels(List.of(), all, closed, service, fromTraefik, routers);
+        return new ContainerLabels(List.of(), all, closed, service, fromTraefik, routers, parsed);
     }
 
     /**

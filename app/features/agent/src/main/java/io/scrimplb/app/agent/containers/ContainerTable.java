@@ -4,7 +4,7 @@ import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
-import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
@@ -84,7 +84,7 @@ final class ContainerTable {
          * The Traefik middlewares that this container uses and other containers define. If a definition changes, this
          * container's labels must be translated again.
          */
-        private Map<String, List<Definition>> shared = Map.of();
+        private Shared shared = Shared.NONE;
 
         /** When the container entered its current state. */
         private Instant since;
@@ -226,7 +226,7 @@ final class ContainerTable {
     }
 
     private void readLabels(Entry entry) {
-        entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Map.of();
+        entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Shared.NONE;
         entry.labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
     }
 
@@ -262,7 +262,7 @@ final class ContainerTable {
 
     private void followMiddlewares() {
         for (Entry entry : entries.values()) {
-            if (!entry.shared.isEmpty() && !entry.shared.equals(middlewares.usedBy(entry.container))) {
+            if (!entry.shared.equals(middlewares.usedBy(entry.container))) {
                 readLabels(entry);
             }
         }
@@ -284,6 +284,13 @@ final class ContainerTable {
             }
             for (Labelled application : applications) {
                 routes.add(service + ": " + application.exposure());
+                application
+                        .settings()
+                        .wildcards()
+                        .forEach(
+                                wildcard -> notes.add(
+                                        "Note: the hosts below " + wildcard
+                                                + " share one certificate, which needs acme.dns or a file; also list it in acme.wildcards"));
                 if (!application.config().paths().contains("/")) {
                     notes.add("Note: unlike in Traefik, a prefix matches whole segments, so /api does not get /api2");
                 }
@@ -368,8 +375,16 @@ final class ContainerTable {
                         definition(gone.container(), application, Optional.empty()), gone.container(), gone.labels()));
             }
         }
+        var advice = new TraefikAdvice(
+                middlewares,
+                present.keySet().stream()
+                        .map(entry -> new TraefikAdvice.Neighbour(
+                                entry.container.name(),
+                                entry.labels,
+                                entry.shared.middlewares().keySet()))
+                        .toList());
         present.forEach((entry, labels) -> {
-            problems.addAll(labels.problems());
+            labels.problems().forEach(problem -> problems.add(advice.complete(problem)));
             if (!labels.problems().isEmpty()) {
                 labels.closed().forEach(routes -> definitions.add(withOrigin(routes, entry.container, labels)));
             }

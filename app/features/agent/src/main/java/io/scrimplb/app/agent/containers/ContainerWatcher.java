@@ -463,12 +463,12 @@ public final class ContainerWatcher implements AutoCloseable {
      * cached.
      */
     private CompletableFuture<Image> imageOf(Container container) {
-        boolean definesMiddlewares = config.readsTraefik()
-                && !new TraefikLabels(container).definedMiddlewares().isEmpty();
+        boolean hasDefinitions = config.readsTraefik() && new TraefikLabels(container).hasDefinitions();
         if (config.trustImages()
                 || container.image().isEmpty()
-                || (!definesMiddlewares
-                        && ContainerLabels.read(container, config, Map.of()).isEmpty())) {
+                || (!hasDefinitions
+                        && ContainerLabels.read(container, config, TraefikDefinitions.Shared.NONE)
+                                .isEmpty())) {
             return CompletableFuture.completedFuture(Image.NONE);
         }
         return table.imageOf(container)

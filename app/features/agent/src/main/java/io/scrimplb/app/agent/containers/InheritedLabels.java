@@ -2,7 +2,7 @@ package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
-import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -41,8 +41,7 @@ final class InheritedLabels {
 
     private InheritedLabels() {}
 
-    static ContainerLabels read(
-            Container container, Image image, DockerConfig config, Map<String, List<Definition>> shared) {
+    static ContainerLabels read(Container container, Image image, DockerConfig config, Shared shared) {
         String name = QuotedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, config, shared);
         if (image.failure().isPresent() && !all.isEmpty()) {

@@ -1,8 +1,12 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -72,6 +76,11 @@ final class TraefikLabels {
 
     /** The number of the first translated filter. The container's own {@code scrimp.filters.N} come before it. */
     static final int FIRST_FILTER = 9000;
+
+    /** Maximum number of middlewares of one router, including those in chains. It also ends a circular chain. */
+    private static final int MAX_MIDDLEWARES = 64;
+
+    private static final Pattern WILDCARD = Pattern.compile("\\*(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?){2,10}");
 
     /** The kinds of middleware that are known not to restrict access. */
     private static final Set<String> OPEN_MIDDLEWARES = Set.of(
@@ -148,6 +157,9 @@ final class TraefikLabels {
 
     private final List<String> refusals = new ArrayList<>();
 
+    /** The first reason why each middleware has no translation. */
+    private final Map<String, String> unmapped = new TreeMap<>();
+
     /** The routers that become routes. */
     private final List<Router> routers = new ArrayList<>();
 
@@ -192,12 +204,48 @@ final class TraefikLabels {
         return disabled ? Map.of() : all("middlewares");
     }
 
+    /** Returns the wildcards in {@code tls.domains}. Traefik uses their certificates for all containers. */
+    Set<String> wildcards() {
+        return all("routers").values().stream()
+                .flatMap(router -> router.entrySet().stream())
+                .filter(key -> key.getKey().startsWith("tls.domains"))
+                .flatMap(key -> names(key.getValue()).stream())
+                .filter(WILDCARD.asMatchPredicate())
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns whether the labels can affect other containers. */
+    boolean hasDefinitions() {
+        return !definedMiddlewares().isEmpty() || !wildcards().isEmpty();
+    }
+
+    boolean isRouted() {
+        return optsIn || !all("routers").isEmpty();
+    }
+
+    /** Returns the members of a chain, or an empty list for any other middleware. */
+    static List<String> chained(Map<String, String> options) {
+        String members = options.get("chain.middlewares");
+        return members != null && options.size() == 1 ? names(members) : List.of();
+    }
+
+    /** Returns the problems of the middlewares that {@link #translate} has refused, for {@link TraefikAdvice} to complete. */
+    List<Problem> unmapped() {
+        return unmapped.entrySet().stream()
+                .map(middleware -> AgentProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
+                        QuotedText.printable(container.name()),
+                        QuotedText.printable(middleware.getKey()),
+                        QuotedText.printable(middleware.getValue()),
+                        ""))
+                .toList();
+    }
+
     /**
      * Returns the name of a label that may restrict access to the container, even if {@code traefik.enable} is false.
      *
      * @param shared the definitions that other containers have for the {@link #usedMiddlewares}
      */
-    Optional<String> restriction(DockerConfig config, Map<String, List<Definition>> shared) {
+    Optional<String> restriction(DockerConfig config, Shared shared) {
         return container.labels().entrySet().stream()
                 .filter(label -> restricts(
                         label.getKey().toLowerCase(Locale.ROOT),
@@ -208,7 +256,7 @@ final class TraefikLabels {
                 .findFirst();
     }
 
-    private boolean restricts(String label, String value, DockerConfig config, Map<String, List<Definition>> shared) {
+    private boolean restricts(String label, String value, DockerConfig config, Shared shared) {
         if (RESTRICTING_LABEL.matcher(label).matches()) {
             return true;
         }
@@ -219,7 +267,9 @@ final class TraefikLabels {
         return switch (router.group(2).replaceFirst("\\[[0-9]+]$", "")) {
             case "middlewares" ->
                 !names(value).stream()
-                        .allMatch(name -> isOpen(definitions(name, shared.getOrDefault(name, List.of()))));
+                        .allMatch(name -> config.middlewares().containsKey(name)
+                                ? config.middlewares().get(name).stream().noneMatch(TraefikMiddlewares::restricts)
+                                : isOpen(definitions(name, shared)));
             case "entrypoints" ->
                 router.group(1).equals("http") && Collections.disjoint(publicEntryPoints(config), names(value));
             case "rule" -> RESTRICTING_RULE.matcher(value).find();
@@ -240,9 +290,15 @@ final class TraefikLabels {
     }
 
     List<String> usedMiddlewares() {
-        return all("routers").values().stream()
-                .flatMap(router -> names(router.getOrDefault("middlewares", "")).stream())
+        return Stream.concat(
+                        all("routers").values().stream().map(TraefikLabels::middlewareNames),
+                        all("middlewares").values().stream().map(TraefikLabels::chained))
+                .flatMap(List::stream)
                 .toList();
+    }
+
+    private static List<String> middlewareNames(Map<String, String> router) {
+        return router.containsKey("middlewares") ? names(router.get("middlewares")) : List.of();
     }
 
     /**
@@ -250,7 +306,7 @@ final class TraefikLabels {
      *
      * @param application the name for the default domain
      */
-    Translation translate(DockerConfig config, String application, Map<String, List<Definition>> shared) {
+    Translation translate(DockerConfig config, String application, Shared shared) {
         if (disabled) {
             return Translation.NONE;
         }
@@ -267,7 +323,7 @@ final class TraefikLabels {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             if (!isPrivate(keys, config)) {
                 keys.forEach((key, value) -> check(name, key, value, config));
-                router(name, keys, shared).ifPresent(routers::add);
+                router(name, keys, middlewares(keys, config, shared)).ifPresent(routers::add);
             }
         });
         if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
@@ -363,6 +419,7 @@ final class TraefikLabels {
             for (Map<String, String> condition : other.rule().conditionsWithin(router.rule())) {
                 for (Map<String, String> filter : missing) {
                     Map<String, String> conditional = new HashMap<>(filter);
+                    conditional.remove("when");
                     conditional.putAll(condition);
                     filters.add(conditional);
                 }
@@ -377,28 +434,7 @@ final class TraefikLabels {
      * Returns empty if a router's rule is refused, or if the router only redirects HTTP to HTTPS. Such a router often
      * has a broad rule, so turning it into a route would send unintended requests to the container.
      */
-    private Optional<Router> router(String name, Map<String, String> keys, Map<String, List<Definition>> shared) {
-        var middlewares = new TraefikMiddlewares(refusals::add);
-        String list = keys.get("middlewares");
-        for (String middleware : list == null ? List.<String>of() : names(list)) {
-            List<Definition> found = definitions(middleware, shared.getOrDefault(middleware, List.of()));
-            if (found.size() == 1) {
-                middlewares.add(middleware, found.get(0).options());
-            } else if (found.isEmpty()) {
-                refusals.add(Translation.refusal("traefik.http.routers." + name + ".middlewares", middleware)
-                        + ", because no container defines this middleware in its labels"
-                        + Translation.replacement("filters"));
-            } else {
-                refusals.add(QuotedText.printable(
-                        "the middleware " + middleware + " is defined differently by the containers "
-                                + found.stream()
-                                        .map(Definition::container)
-                                        .sorted()
-                                        .limit(2)
-                                        .collect(Collectors.joining(" and "))
-                                + "; rename or remove one definition"));
-            }
-        }
+    private Optional<Router> router(String name, Map<String, String> keys, TraefikMiddlewares middlewares) {
         String written = keys.get("rule");
         Optional<TraefikRule> rule = Optional.ofNullable(written).flatMap(TraefikRule::parse);
         if (middlewares.hasRedirect()
@@ -418,15 +454,65 @@ final class TraefikLabels {
         return rule.map(parsed -> new Router(name, keys, parsed, middlewares));
     }
 
+    /** Translates a router's middlewares. The operator's mapping takes precedence over the labels. */
+    private TraefikMiddlewares middlewares(Map<String, String> router, DockerConfig config, Shared shared) {
+        var middlewares = new TraefikMiddlewares(unmapped::putIfAbsent);
+        List<String> names = new ArrayList<>(middlewareNames(router));
+        for (int i = 0; i < names.size(); i++) {
+            String name = names.get(i);
+            List<Definition> found = definitions(name, shared);
+            List<SettingsLayer.Filter> mapped = config.middlewares().get(name);
+            if (name.isEmpty() || names.size() > MAX_MIDDLEWARES) {
+                refusals.add("a list of middlewares has an empty name, a circular chain or over " + MAX_MIDDLEWARES
+                        + " names");
+                break;
+            } else if (mapped != null) {
+                middlewares.addMapped(mapped);
+                if (mapped.isEmpty() && mayRedirect(router, found, config)) {
+                    middlewares.assumeRedirect();
+                }
+            } else if (found.isEmpty()) {
+                unmapped.put(name, "no container defines it in its labels");
+            } else if (found.size() > 1) {
+                refusals.add(
+                        QuotedText.printable("the middleware " + name + " is defined differently by the containers "
+                                + found.stream()
+                                        .map(Definition::container)
+                                        .sorted()
+                                        .limit(2)
+                                        .collect(Collectors.joining(" and "))
+                                + "; rename or remove one definition"));
+            } else if (chained(found.get(0).options()).isEmpty()) {
+                middlewares.add(name, found.get(0).options());
+            } else {
+                names.addAll(i + 1, chained(found.get(0).options()));
+            }
+        }
+        return middlewares;
+    }
+
+    /**
+     * Returns whether an ignored middleware, such as {@code https@file}, may be all that keeps a plain HTTP router from
+     * bypassing the container's other routers.
+     */
+    private boolean mayRedirect(Map<String, String> router, List<Definition> middleware, DockerConfig config) {
+        return !usesTls(router)
+                && all("routers").values().stream().anyMatch(other -> usesTls(other) || isPrivate(other, config))
+                && middleware.stream()
+                        .flatMap(definition -> definition.options().keySet().stream())
+                        .allMatch(option -> option.matches("(redirect|chain).*"));
+    }
+
     /** Returns the distinct definitions of a middleware. Redirects are not compared, since they add no filter. */
-    private List<Definition> definitions(String middleware, List<Definition> shared) {
+    private List<Definition> definitions(String middleware, Shared shared) {
+        List<Definition> others = shared.middlewares().getOrDefault(middleware, List.of());
         Map<String, String> own = keys("middlewares", middleware);
         if (own.isEmpty()) {
-            return shared;
+            return others;
         }
         return Stream.concat(
                         Stream.of(new Definition(container.name(), own)),
-                        shared.stream()
+                        others.stream()
                                 .filter(other ->
                                         !other.options().equals(own) && !own.containsKey("redirectscheme.scheme")))
                 .toList();
@@ -525,9 +611,7 @@ final class TraefikLabels {
      * kept, because it refers to a definition outside the container's labels.
      */
     private static List<String> names(String list) {
-        return Stream.of(list.toLowerCase(Locale.ROOT).split(",", -1))
-                .map(name -> name.strip().replaceFirst("@docker$", ""))
-                .toList();
+        return Stream.of(list.split(",", -1)).map(DockerConfig::traefikName).toList();
     }
 
     /** Returns the options of all {@code routers}, {@code services} or {@code middlewares}, by name. */

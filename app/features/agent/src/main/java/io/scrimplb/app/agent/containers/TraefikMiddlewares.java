@@ -1,54 +1,34 @@
 package io.scrimplb.app.agent.containers;
 
-import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.IpLiteral;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 
 /**
  * Translates the middlewares of one Traefik router into filters. A filter is written as the labels below {@code
  * scrimp.filters.N}. Refusals never quote the value of an option, because it may be a secret.
  */
 final class TraefikMiddlewares {
-    /** For each kind of middleware, the Scrimp label that serves the same purpose. */
-    private static final Map<String, String> REPLACEMENTS = Map.ofEntries(
-            Map.entry("addprefix", "filters.0.rewrite.path"),
-            Map.entry("basicauth", "filters.0.auth.users.NAME"),
-            Map.entry("buffering", "body-bytes"),
-            Map.entry("compress", "filters.0.compress"),
-            Map.entry("digestauth", "filters.0.auth.users.NAME"),
-            Map.entry("errors", "error-pages"),
-            Map.entry("forwardauth", "filters.0.auth.login"),
-            Map.entry("headers", "filters.0.headers"),
-            Map.entry("inflightreq", "rate-limit"),
-            Map.entry("ipallowlist", "filters.0.allow"),
-            Map.entry("ipwhitelist", "filters.0.allow"),
-            Map.entry("passtlsclientcert", "filters.0.auth.client-ca"),
-            Map.entry("ratelimit", "rate-limit"),
-            Map.entry("redirectregex", "filters.0.respond.location"),
-            Map.entry("redirectscheme", "filters.0.respond.location"),
-            Map.entry("replacepath", "filters.0.rewrite.path"),
-            Map.entry("replacepathregex", "filters.0.rewrite.path"),
-            Map.entry("circuitbreaker", "health"),
-            Map.entry("retry", "health"),
-            Map.entry("stripprefix", "filters.0.rewrite.path"),
-            Map.entry("stripprefixregex", "filters.0.rewrite.path"));
 
     private static final String FORWARD_PASSWORD = "auth.forward-password";
     private static final String REALM = "auth.realm";
 
-    private final Consumer<String> refusals;
+    private final BiConsumer<String, String> refusals;
     private final List<Map<String, String>> protection = new ArrayList<>();
     private final List<Map<String, String>> rewrites = new ArrayList<>();
+    private final List<Map<String, String>> mapped = new ArrayList<>();
     private final TraefikHeaders headers = new TraefikHeaders();
     private boolean compresses;
     private boolean redirects;
     private boolean permanent;
 
-    TraefikMiddlewares(Consumer<String> refusals) {
+    /** @param refusals receives the name of each middleware that has no translation, and the reason */
+    TraefikMiddlewares(BiConsumer<String, String> refusals) {
         this.refusals = refusals;
     }
 
@@ -81,21 +61,45 @@ final class TraefikMiddlewares {
                 yield " is not supported";
             }
         };
-        String label = "traefik.http.middlewares." + name + ".";
-        String advice = Translation.replacement(REPLACEMENTS.getOrDefault(kind, "filters"));
+
         for (String option : options.left()) {
-            refusals.accept(QuotedText.printable(label + kind + "." + option) + " is not supported" + advice);
+            refusals.accept(name, kind + "." + option + " is not supported");
         }
         if (!fault.isEmpty() && options.left().isEmpty()) {
-            refusals.accept(QuotedText.printable(label + kind) + fault + advice);
+            refusals.accept(name, kind + fault);
         }
         for (String option : all.left()) {
-            refusals.accept(QuotedText.printable(label + option)
-                    + " is not valid, because a middleware must be of exactly one kind");
+            refusals.accept(name, option + " is not valid, because a middleware must be of exactly one kind");
         }
     }
 
-    // The following methods return the rest of a refusal that begins with the middleware's label, or an empty string.
+    /** Adds the operator's filters for a middleware. To keep their order, all up to the last restriction count as protection. */
+    void addMapped(List<SettingsLayer.Filter> filters) {
+        List<Map<String, String>> pending = new ArrayList<>();
+        for (SettingsLayer.Filter filter : filters) {
+            Map<String, String> labels = new HashMap<>();
+            ConfigJson.toJson(filter.written())
+                    .forEachEntry(
+                            (key, value) -> labels.put(key, value.isValueNode() ? value.asText() : value.toString()));
+            pending.add(labels);
+            if (restricts(filter)) {
+                protection.addAll(pending);
+                pending.clear();
+            }
+        }
+        mapped.addAll(pending);
+    }
+
+    static boolean restricts(SettingsLayer.Filter filter) {
+        return !filter.accessHash().isEmpty() || filter.kind().equals("respond");
+    }
+
+    void assumeRedirect() {
+        permanent |= !redirects;
+        redirects = true;
+    }
+
+    // The following methods return the rest of a refusal that begins with the middleware's kind, or an empty string.
 
     private String addPassword(TraefikOptions options) {
         String realm = options.text("realm").orElse("traefik");
@@ -212,6 +216,7 @@ final class TraefikMiddlewares {
     List<Map<String, String>> filters() {
         List<Map<String, String>> filters = new ArrayList<>(protection);
         filters.addAll(rewrites);
+        filters.addAll(mapped);
         filters.addAll(headers.filters());
         if (compresses) {
             filters.add(Map.of("compress", "true"));

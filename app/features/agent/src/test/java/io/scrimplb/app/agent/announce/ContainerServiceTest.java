@@ -33,7 +33,9 @@ class ContainerServiceTest {
                                 false,
                                 Optional.empty(),
                                 List.of(),
-                                false),
+                                false,
+                                true,
+                                Map.of()),
                         Map.of(),
                         true,
                         new TraefikConfirmation())) {

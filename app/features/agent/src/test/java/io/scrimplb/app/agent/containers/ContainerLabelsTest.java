@@ -14,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,7 +28,8 @@ final class ContainerLabelsTest {
     private static final String RULE = ROUTER + "rule=Host(`a.test`)";
 
     private static ContainerLabels read(ObjectNode json) {
-        return ContainerLabels.read(Container.of(json, VirtualHostVariables.NAMES), ALL, Map.of());
+        return ContainerLabels.read(
+                Container.of(json, VirtualHostVariables.NAMES), ALL, TraefikDefinitions.Shared.NONE);
     }
 
     private static ContainerLabels read(String... labels) {
@@ -188,7 +188,7 @@ final class ContainerLabelsTest {
         json.withObject("/Config").putArray("Env").add("VIRTUAL_HOST=a.test").add("PASSWORD=secret");
         Container container = Container.of(json, VirtualHostVariables.NAMES);
 
-        assertThat(ContainerLabels.read(container, ScriptedEngine.reading(), Map.of())
+        assertThat(ContainerLabels.read(container, ScriptedEngine.reading(), TraefikDefinitions.Shared.NONE)
                         .applications())
                 .isEmpty();
         assertThat(container.toString()).doesNotContain("secret");
@@ -251,7 +251,7 @@ final class ContainerLabelsTest {
                 ROUTER + "middlewares=auth",
                 "traefik.http.middlewares.auth.digestauth.users=anna:hash");
 
-        assertRefused(read, "middlewares.auth.digestauth");
+        assertRefused(read, "middleware auth has no translation: digestauth");
         assertThat(read.problems().toString()).doesNotContain("anna:hash");
         assertThat(read.closed()).singleElement().extracting(Application::paths).isEqualTo(List.of("/admin"));
     }

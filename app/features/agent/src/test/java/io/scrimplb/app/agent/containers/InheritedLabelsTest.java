@@ -8,7 +8,6 @@ import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -40,7 +39,7 @@ final class InheritedLabelsTest {
                 Container.of(json(ofImage + " " + own), VirtualHostVariables.NAMES),
                 Image.of(json(ofImage), VirtualHostVariables.NAMES),
                 ALL,
-                Map.of());
+                TraefikDefinitions.Shared.NONE);
     }
 
     private static String served(ContainerLabels read) {
@@ -133,7 +132,10 @@ final class InheritedLabelsTest {
     @CsvSource({"scrimp.paths=/admin, 0", "scrimp.paths=/admin scrimp.filters.0.allow=10.0.0.0/8, 1"})
     void withAnUnknownImageAContainerIsNotServedAndOnlyAProtectedPathIsClosed(String labels, int closed) {
         ContainerLabels read = InheritedLabels.read(
-                Container.of(json(DOMAIN + " " + labels), Set.of()), Image.unknown("403"), ALL, Map.of());
+                Container.of(json(DOMAIN + " " + labels), Set.of()),
+                Image.unknown("403"),
+                ALL,
+                TraefikDefinitions.Shared.NONE);
 
         assertThat(read.applications()).isEmpty();
         assertThat(read.problems()).singleElement().asString().contains("cannot be inspected (403)");

@@ -1,15 +1,23 @@
 package io.scrimplb.app.agent.containers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.agent.config.DockerConfig;
+import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.config.ConfigSchema;
+import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.core.config.ScrimpConfig;
+import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -41,7 +49,9 @@ final class TraefikLabelsTest {
                         false,
                         Optional.of("{name}.test"),
                         List.of(entryPoints),
-                        false),
+                        false,
+                        true,
+                        Map.of()),
                 confirmation);
     }
 
@@ -74,17 +84,17 @@ final class TraefikLabelsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            M.m.basicauth.usersfile=/SECRET                     | usersfile is not supported; the replacement is the label scrimp.filters.0.auth.users
+            M.m.basicauth.usersfile=/SECRET                     | {"users": {"NAME": "HASH"}}
             M.m.basicauth.users=                                | missing or empty
             M.m.basicauth.users=SECRET                          | NAME:HASH
             M.m.basicauth.users=anna:{SHA}SECRET                | scrimp hash-password
-            M.m.forwardauth.address=SECRET M.m.forwardauth.a=b  | scrimp.filters.0.auth.login
+            M.m.forwardauth.address=SECRET M.m.forwardauth.a=b  | ADDRESS FROM THE LABEL
             M.m.ipwhitelist.sourcerange=                        | addresses and networks
             M.m.ipwhitelist.sourcerange=file:/SECRET            | addresses and networks
             M.m.ipallowlist.sourcerange=::1 M.m.ipallowlist.ipstrategy.depth=1 | ipstrategy.depth
             M.m.ipallowlist.sourcerange=::1 M.m.ipAllowList.sourcerange=::/0   | set twice
             M.m.compress=true M.m.ipallowlist.sourcerange=::1   | exactly one kind
-            M.m.headers.allowedhosts=a.test                     | scrimp.filters.0.headers
+            M.m.headers.allowedhosts=a.test                     | allowedhosts is not supported
             M.m.headers.framedeny=yes                           | framedeny
             M.m.headers.customrequestheaders.X-Real-IP=::1      | identifies the client
             M.m.redirectscheme.scheme=http                      | must be https
@@ -333,5 +343,126 @@ final class TraefikLabelsTest {
                 USER
                         + "M.m.basicauth.users=anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP. scrimp.protocol=tcp scrimp.listen-port=8500");
         assertRefused("tcp");
+    }
+
+    private void configure(String keys) throws Exception {
+        var loading =
+                new Loading.Factory(new ConfigSchema(List.of(new DockerSchema(ConfigSection.Place.LOAD_BALANCER))));
+        ScrimpConfig config = loading.text(
+                        state, "scrimp.yaml", "load-balancer-config: {docker: {labels: traefik, " + keys + "}}")
+                .load()
+                .config();
+        table = new ContainerTable(
+                DockerConfig.of(config, Role.LOAD_BALANCER).orElseThrow(), new TraefikConfirmation());
+    }
+
+    private String advice() {
+        return table.result(now, true).problems().get(0).argument("advice");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            m        | M.m.forwardauth.address=x
+            M@docker | M.m.compress=true R.a.middlewares=m
+            m@file   | R.a.middlewares=M@file,errors@file
+            sso@file | M.m.chain.middlewares=errors@file,shared
+            """)
+    void aMappingAppliesOnlyToTheRoutersThatUseItsMiddleware(String name, String labels) throws Exception {
+        configure("middlewares: {errors@file: [], " + name + ": [{auth: {login: sso}}]}");
+        run("web", USER + "R.api.rule=Host(`a.test`)&&PathPrefix(`/api`) " + labels);
+        run("traefik", "M.shared.chain.middlewares=inner M.inner.chain.middlewares=sso@file");
+
+        assertThat(routes())
+                .containsExactly("web: a.test/ (only after a login)", "web: a.test/api (open to everybody)");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.middlewares=open@file                     | open@file has no translation
+            M.m.chain.middlewares=open,other              | other has no translation
+            M.m.chain.middlewares=m,m                     | circular chain
+            M.m.chain.middlewares=                        | empty name
+            R.a.middlewares=sso scrimp.domains=a.test     | may restrict access
+            R.a.middlewares=block scrimp.domains=a.test   | may restrict access
+            R.a.middlewares=sso R.b.rule=Host(`a.test`)   | match the same requests
+            """)
+    void aMappingOpensNothingElse(String labels, String words) throws Exception {
+        configure("middlewares: {open: [], sso: [{auth: {login: sso}}], block: [{when: {paths: /x}, respond: 403}]}");
+        run("web", USER + labels);
+
+        assertRefused(words);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "m: null",
+                "m: [{auth: null}]",
+                "m: [{deny: 'file:/list'}]",
+                "m: [{allow: private}], M@docker: []"
+            })
+    void aDoubtfulMappingIsAConfigurationError(String entries) {
+        assertThatThrownBy(() -> configure("middlewares: {" + entries + "}"))
+                .hasMessageContaining("docker.middlewares.");
+    }
+
+    @Test
+    void anIgnoredRedirectDoesNotBecomeAnOpenRoute() throws Exception {
+        configure("middlewares: {https@file: []}");
+        run("web", USER + LAN + "R.a.tls=true R.b.rule=Host(`b.test`) R.b.entrypoints=web R.b.middlewares=https@file");
+
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            M.m.errors.status=500                             | "m": []
+            M.m.buffering.maxRequestBodyBytes=0               | "m": []
+            M.m.buffering.maxRequestBodyBytes=2000            | "body-bytes": 2000
+            M.m.ratelimit.average=5 M.m.ratelimit.period=1m   | "requests": 5, "per": "1m"
+            M.m.compress.minResponseBodyBytes=1               | "compress": true
+            M.m.forwardauth.address=http://auth:4181          | /_oauth
+            """)
+    void theAdviceCanBePasted(String labels, String words) throws Exception {
+        run("web", USER + labels);
+        assertThat(advice()).contains(words);
+
+        configure("middlewares: {" + advice().replaceFirst(" On each .*", "") + "}");
+        run("web", USER + labels);
+
+        assertThat(routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            http://server:80/api/verify?rd=https://auth.test/ | "application":"sso-server","headers"
+            http://portal/outpost.goauthentik.io/auth/traefik | "application":"sso-server","headers"
+            https://auth.test/verify                          | "application":"sso-server","headers"
+            http://server:81/verify                           | verify","headers"
+            https://a.test/verify                             | verify","headers"
+            http://server/verify?key=SECRET                   | LABEL","headers"
+            http://anna:SECRET@server/verify                  | LABEL","headers"
+            """)
+    void theAdviceNamesOnlyTheApplicationAtTheAddressOfTheLogin(String address, String words) {
+        run("web", USER);
+        run("wiki", "R.w.rule=Host(`wiki.example.com`) R.w.middlewares=m");
+        run(
+                "portal",
+                "R.p.rule=Host(`auth.test`) R.p.middlewares=other@file com.docker.compose.project=sso "
+                        + "com.docker.compose.service=server M.m.forwardauth.address=" + address);
+
+        assertThat(advice()).contains(words, "[\"*.example.com\",\"a.test\"]").doesNotContain("SECRET");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, true", "false, false, false", "true, true, false"})
+    void aWildcardOnTraefiksOwnContainerCoversTheOthers(boolean enabled, boolean inherited, boolean used)
+            throws Exception {
+        configure("traefik-wildcards: " + enabled);
+        run("web", "R.a.rule=Host(`a.example.com`)");
+        run("traefik", "scrimp.enable=false R.t.tls.domains[0].sans=example.com,*.example.com", inherited);
+
+        assertThat(table.confirmationLines().toString().contains("below *.example.com"))
+                .isEqualTo(used);
     }
 }

@@ -1,0 +1,161 @@
+package io.scrimplb.app.agent.containers;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.agent.catalogue.AgentProblem;
+import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Writes the configuration that replaces a Traefik middleware, as JSON that is also valid YAML. It proposes an empty list
+ * only for a middleware that is known to restrict nothing.
+ */
+record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers) {
+    /** A container of the engine, and the names of the middlewares that it uses. */
+    record Neighbour(String name, ContainerLabels labels, Set<String> middlewares) {}
+
+    /** Matches a {@code forwardauth} address that has no password and no unknown parameter, which may be a secret. */
+    private static final Pattern ADDRESS =
+            Pattern.compile("https?://(?<host>[\\w.-]+)(:(?<port>[0-9]{1,5}))?(/[\\w./-]*)?"
+                    + "(?:[?&](?:rd|authelia_url|allowed_\\w+)=[^&\\s]*)*+");
+
+    private static final String TRAEFIK_FORWARD_AUTH_PORT = "4181";
+
+    /** Returns the problem with its advice, if it is about a middleware. */
+    Problem complete(Problem problem) {
+        if (!problem.is(AgentProblem.CONTAINER_MIDDLEWARE_UNMAPPED)) {
+            return problem;
+        }
+        String name = problem.argument("middleware");
+        return problem.withArgument("advice", QuotedText.printable(TextNode.valueOf(name) + ": " + replacement(name)));
+    }
+
+    private String replacement(String name) {
+        var all = new TraefikOptions(definitions.optionsOf(name));
+        String kind = all.left().stream().findFirst().orElse("").split("\\.", -1)[0];
+        var options = new TraefikOptions(all.below(kind + "."));
+        all.ignore(kind, "true");
+        return switch (all.left().isEmpty() ? kind : "") {
+            case "forwardauth" -> forwardAuth(name, options);
+            case "errors", "retry", "circuitbreaker", "contenttype" -> "[]";
+            case "compress" -> json("[{'compress': true}]");
+            case "buffering" ->
+                positive(options, "maxrequestbodybytes")
+                        .map(bytes -> json("[{'body-bytes': %s}]").formatted(bytes))
+                        .orElse("[]");
+            case "ratelimit" ->
+                positive(options, "average")
+                        .map(average -> json("[{'rate-limit': {'requests': %s, 'per': '%s', 'burst': %s}}]")
+                                .formatted(
+                                        average,
+                                        options.text("period").orElse("1").replaceFirst("[0-9]$", "$0s"),
+                                        positive(options, "burst").orElse(average)))
+                        .orElse("[]");
+            case "basicauth", "digestauth" -> template("'auth': {'users': {'NAME': 'HASH'}}");
+            case "ipallowlist", "ipwhitelist" -> template("'allow': ['ADDRESS/BITS']");
+            case "headers" -> template("'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
+            case "redirectregex", "redirectscheme" ->
+                template("'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
+                        + " If it only redirects to HTTPS, write [].";
+            case "addprefix", "replacepath", "replacepathregex", "stripprefix", "stripprefixregex" ->
+                template("'rewrite': {'path': 'PATH'}");
+            default ->
+                json(
+                        "[{'auth': {'login': 'sso'}}] if it asks for a login, which you define in logins. For an allow list, write"
+                                + " [{'allow': ['192.0.2.0/24']}]. If it restricts nothing, write [].");
+        };
+    }
+
+    private String forwardAuth(String middleware, TraefikOptions options) {
+        String name = ContainerLabels.fitting(middleware, ContainerLabels.MAX_NAME_CHARS);
+        List<Neighbour> users = containers.stream()
+                .filter(container -> container.middlewares().contains(middleware))
+                .toList();
+        Matcher address = ADDRESS.matcher(options.text("address").orElse(""));
+        boolean shown = address.matches();
+        Optional<String> application = shown ? applicationAt(address, middleware) : Optional.empty();
+        List<String> headers = options.list("authresponseheaders");
+
+        ObjectNode login = JsonNodeFactory.instance
+                .objectNode()
+                .put("name", name)
+                .put("url", shown ? address.group() : "ADDRESS FROM THE LABEL");
+        application.ifPresent(found -> login.put("application", found));
+        // With oauth2-proxy, an 'errors' middleware turns the 401 into the sign-in page.
+        if (users.stream()
+                .flatMap(user -> user.middlewares().stream())
+                .anyMatch(other -> definitions
+                        .optionsOf(other)
+                        .getOrDefault("errors.query", "")
+                        .startsWith("/oauth2/"))) {
+            login.put("sign-in", "/oauth2/start?rd={url}");
+        }
+        headers.forEach(login.putArray("headers")::add);
+        // A login that sets these headers removes the client's own on all its domains, so it gets no wildcard.
+        boolean exact = headers.stream().anyMatch(header -> header.matches("(?i)authorization|cookie"));
+        users.stream()
+                .flatMap(user -> user.labels().closed().stream())
+                .flatMap(routes -> routes.domains().stream())
+                .map(host -> exact ? host : host.replaceFirst("^[^.]+(?=\\..+\\.[a-z])", "*"))
+                .distinct()
+                .sorted()
+                .forEach(login.putArray("domains")::add);
+
+        String auth = json("'auth': {'login': '" + name + "'}");
+        // A login service is exempt from its own login, except on named paths. This one needs it for its callback.
+        String callback = shown && TRAEFIK_FORWARD_AUTH_PORT.equals(address.group("port"))
+                ? json(", {'when': {'exact-paths': '/_oauth'}, " + auth + "}")
+                : "";
+        return "[{" + auth + "}" + callback + "] On each load balancer, add this entry to the list logins: " + login
+                + (application.isPresent()
+                        ? ""
+                        : " If only containers can reach that URL, publish its port and use that address.");
+    }
+
+    /** Returns the application at an address, unless there is any doubt. The wrong one could admit everybody. */
+    private Optional<String> applicationAt(Matcher address, String middleware) {
+        String host = address.group("host");
+        int port = Integer.parseInt(Objects.requireNonNullElse(address.group("port"), "80"));
+        Map<String, String> byService = new HashMap<>();
+        for (Neighbour container : containers) {
+            boolean named = container.name().equals(host)
+                    || container.labels().service().endsWith("/" + host);
+            for (Labelled labelled : container.labels().parsed()) {
+                Application application = labelled.config();
+                boolean matches = named
+                        ? application.applicationPort() == port
+                        : address.group("port") == null
+                                && application.domains().contains(host)
+                                && container.labels().parsed().size() == 1
+                                && !container.middlewares().contains(middleware);
+                if (matches) {
+                    byService.putIfAbsent(container.labels().service(), application.name());
+                }
+            }
+        }
+        return byService.values().stream().findFirst().filter(only -> byService.size() == 1);
+    }
+
+    private static Optional<String> positive(TraefikOptions options, String name) {
+        return options.text(name).filter(number -> number.matches("[1-9][0-9]*"));
+    }
+
+    private static String template(String filter) {
+        return json("[{" + filter + "}] Replace the words in capitals.");
+    }
+
+    private static String json(String singleQuoted) {
+        return singleQuoted.replace('\'', '"');
+    }
+}
