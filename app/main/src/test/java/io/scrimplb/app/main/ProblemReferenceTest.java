@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.GeneratedPage;
+import io.scrimplb.app.core.process.MainSources;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Checks the catalogues of all modules, and generates {@code problems.md} from them. */
@@ -81,56 +81,42 @@ final class ProblemReferenceTest {
         });
     }
 
-    /** The compiler cannot check the number of arguments, and some problems arise only in rare situations. */
+    /** The compiler cannot check the names of arguments, and some problems arise only in rare situations. */
     @Test
     void everyCodeIsUsedAndGetsOneArgumentForEachParameter() throws IOException {
         Map<String, ProblemCode> byName = new HashMap<>();
         codes.forEach(code -> byName.put(code.name(), code));
         Set<String> unused = new HashSet<>(byName.keySet());
-        try (Stream<Path> files = Files.list(Path.of("."))) {
-            for (Path sources : files.map(module -> module.resolve("src/main/java"))
-                    .filter(Files::exists)
-                    .toList()) {
-                Matcher use = USE.matcher("");
-                for (String source : read(sources)) {
-                    for (use.reset(source); use.find(); ) {
-                        ProblemCode code = byName.get(use.group(1));
-                        unused.remove(use.group(1));
-                        if (code != null && use.group(2) != null) {
-                            int subject = use.group(2).equals("about") ? 1 : 0;
-                            assertThat(code.definition().parameters())
-                                    .as(code.name())
-                                    .hasSize(countArguments(source, use.end()) - subject);
-                        }
-                    }
+        for (Path file : MainSources.withEnding(".java")) {
+            String source = Files.readString(file);
+            for (Matcher use = USE.matcher(source); use.find(); ) {
+                ProblemCode code = byName.get(use.group(1));
+                unused.remove(use.group(1));
+                if (code != null && use.group(2) != null) {
+                    assertThat(argumentNames(source, use.end()))
+                            .as(code.name())
+                            .containsExactlyInAnyOrderElementsOf(
+                                    code.definition().parameters());
                 }
             }
         }
         assertThat(unused).isEmpty();
     }
 
-    private static List<String> read(Path directory) throws IOException {
-        List<String> sources = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                sources.add(Files.readString(file));
-            }
-        }
-        return sources;
-    }
-
-    private static int countArguments(String source, int start) {
-        Matcher token =
-                Pattern.compile("\"(\\\\.|[^\"])*+\"|[(),]").matcher(source).region(start, source.length());
-        int count = source.charAt(start) == ')' ? 0 : 1;
+    private static List<String> argumentNames(String source, int start) {
+        Matcher token = Pattern.compile("\\barg(?=\\(\\s*\"([^\"]+)\")|\"(?:\\\\.|[^\"])*+\"|[()]")
+                .matcher(source)
+                .region(start, source.length());
+        List<String> names = new ArrayList<>();
         for (int depth = 1; depth > 0 && token.find(); ) {
-            switch (token.group()) {
-                case "(" -> depth++;
-                case ")" -> depth--;
-                case "," -> count += depth == 1 ? 1 : 0;
-                default -> {}
+            if (token.group().equals("(")) {
+                depth++;
+            } else if (token.group().equals(")")) {
+                depth--;
+            } else if (depth == 1 && token.group(1) != null) {
+                names.add(token.group(1));
             }
         }
-        return count;
+        return names;
     }
 }

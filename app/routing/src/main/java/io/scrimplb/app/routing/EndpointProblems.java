@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.PortWatch;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -35,7 +37,7 @@ public final class EndpointProblems {
         proxy.failedToStart()
                 .forEach(one -> causes.put(
                         one.application() + ' ' + one.address(),
-                        RoutingProblem.ENDPOINT_NOT_STARTED.about(one.application(), one.address())));
+                        RoutingProblem.ENDPOINT_NOT_STARTED.about(one.application(), arg("endpoint", one.address()))));
         return causes;
     }
 
@@ -51,8 +53,8 @@ public final class EndpointProblems {
         return RoutingProblem.ENDPOINT_SENDS_SURPLUS
                 .about(
                         endpoint.key().upstream(),
-                        Endpoint.label(endpoint.address()),
-                        EndpointState.SURPLUS_MEMORY.toMinutes())
+                        arg("endpoint", Endpoint.label(endpoint.address())),
+                        arg("minutes", EndpointState.SURPLUS_MEMORY.toMinutes()))
                 .withKey(endpoint.shown());
     }
 
@@ -71,10 +73,14 @@ public final class EndpointProblems {
                     endpoint.used() ? RoutingProblem.ALL_ENDPOINTS_UNHEALTHY : RoutingProblem.ENDPOINT_UNHEALTHY;
             causes.put(
                     endpoint.application() + ' ' + endpoint.address(),
-                    code.about(endpoint.application(), endpoint.address(), endpoint.reason()));
+                    code.about(
+                            endpoint.application(),
+                            arg("endpoint", endpoint.address()),
+                            arg("error", endpoint.reason())));
         }
         refused.forEach((application, addresses) -> addresses.forEach(address -> causes.put(
-                application + ' ' + address, RoutingProblem.ENDPOINT_IS_ADMIN_ADDRESS.about(application, address))));
+                application + ' ' + address,
+                RoutingProblem.ENDPOINT_IS_ADMIN_ADDRESS.about(application, arg("endpoint", address)))));
         return causes;
     }
 
@@ -88,7 +94,10 @@ public final class EndpointProblems {
         String host = address.getAddress().getHostAddress();
         if (silence.instead().isPresent()) {
             return RoutingProblem.WRONG_LISTEN_ADDRESS.about(
-                    application, label, host, silence.instead().get().getHostAddress());
+                    application,
+                    arg("endpoint", label),
+                    arg("address", host),
+                    arg("actual", silence.instead().get().getHostAddress()));
         }
         return unreachable(application, label, address, here, silence.result() == Prober.Result.REFUSED);
     }
@@ -106,12 +115,16 @@ public final class EndpointProblems {
         // For a local or tunnelled application, just report the closed port. The hint about listening only on 127.0.0.1
         // is useful only for remote applications.
         if (here || TunnelAddress.is(host) || PortWatch.isLocal(host)) {
-            return RoutingProblem.PORT_CLOSED.about(application, label);
+            return RoutingProblem.PORT_CLOSED.about(application, arg("endpoint", label));
         }
         return refused
-                ? RoutingProblem.REMOTE_PORT_CLOSED.about(application, label, host.getHostAddress())
+                ? RoutingProblem.REMOTE_PORT_CLOSED.about(
+                        application, arg("endpoint", label), arg("address", host.getHostAddress()))
                 : RoutingProblem.ENDPOINT_UNREACHABLE.about(
-                        application, label, host.getHostAddress(), address.getPort());
+                        application,
+                        arg("endpoint", label),
+                        arg("address", host.getHostAddress()),
+                        arg("port", address.getPort()));
     }
 
     /** Returns whether the problem is a failure to connect to an endpoint. */
@@ -162,10 +175,10 @@ public final class EndpointProblems {
         String address = endpoint.address();
         return switch (endpoint.reason()) {
             case UNREACHABLE -> unreachable(application, address, endpoint.socketAddress(), false, false);
-            case HANDSHAKE -> RoutingProblem.ENDPOINT_HANDSHAKE_FAILED.about(application, address);
-            case SILENT -> RoutingProblem.ENDPOINT_NOT_RESPONDING.about(application, address);
-            case CLOSING -> RoutingProblem.ENDPOINT_CLOSES_CONNECTIONS.about(application, address);
-            case ERRORS -> RoutingProblem.ENDPOINT_RETURNS_ERRORS.about(application, address);
+            case HANDSHAKE -> RoutingProblem.ENDPOINT_HANDSHAKE_FAILED.about(application, arg("endpoint", address));
+            case SILENT -> RoutingProblem.ENDPOINT_NOT_RESPONDING.about(application, arg("endpoint", address));
+            case CLOSING -> RoutingProblem.ENDPOINT_CLOSES_CONNECTIONS.about(application, arg("endpoint", address));
+            case ERRORS -> RoutingProblem.ENDPOINT_RETURNS_ERRORS.about(application, arg("endpoint", address));
         };
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -22,7 +23,8 @@ final class EndpointProblemsTest {
     @Test
     void aHealthCheckSaysMoreThanAnEjection() {
         assertThat(cause("10.0.0.5:80", new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", true)))
-                .isEqualTo(RoutingProblem.ALL_ENDPOINTS_UNHEALTHY.about("blog", "10.0.0.5:80", "GET / answered 500"));
+                .isEqualTo(RoutingProblem.ALL_ENDPOINTS_UNHEALTHY.about(
+                        "blog", arg("endpoint", "10.0.0.5:80"), arg("error", "GET / answered 500")));
     }
 
     @Test

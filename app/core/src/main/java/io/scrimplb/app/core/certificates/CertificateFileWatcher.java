@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Worker;
@@ -179,7 +181,8 @@ public final class CertificateFileWatcher implements AutoCloseable {
                     Optional.ofNullable(inUse),
                     problem == null
                             ? Optional.empty()
-                            : Optional.of(CoreProblem.CERTIFICATE_FILE_INVALID.about(file.name(), problem)));
+                            : Optional.of(
+                                    CoreProblem.CERTIFICATE_FILE_INVALID.about(file.name(), arg("error", problem))));
         }
     }
 }

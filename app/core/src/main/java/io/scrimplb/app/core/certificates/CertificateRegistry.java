@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -247,13 +249,15 @@ public final class CertificateRegistry {
         Instant start = leaf.getNotBefore().toInstant();
         Instant end = leaf.getNotAfter().toInstant();
         if (now.isBefore(start)) {
-            return Optional.of(CoreProblem.CERTIFICATE_NOT_YET_VALID.about(name, start));
+            return Optional.of(CoreProblem.CERTIFICATE_NOT_YET_VALID.about(name, arg("time", start)));
         }
         if (!now.isBefore(end)) {
-            return Optional.of(CoreProblem.CERTIFICATE_EXPIRED.about(name, end));
+            return Optional.of(CoreProblem.CERTIFICATE_EXPIRED.about(name, arg("time", end)));
         }
         Duration fifth = Duration.between(start, end).dividedBy(NEAR_PART);
         Instant near = end.minus(fifth.compareTo(NEAR_END) < 0 ? fifth : NEAR_END);
-        return now.isBefore(near) ? Optional.empty() : Optional.of(CoreProblem.CERTIFICATE_EXPIRING.about(name, end));
+        return now.isBefore(near)
+                ? Optional.empty()
+                : Optional.of(CoreProblem.CERTIFICATE_EXPIRING.about(name, arg("time", end)));
     }
 }

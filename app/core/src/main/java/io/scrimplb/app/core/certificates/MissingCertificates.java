@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import java.time.Clock;
@@ -81,8 +83,9 @@ public final class MissingCertificates {
 
     private static Problem problem(List<String> missing) {
         int rest = missing.size() - MAX_LISTED;
-        return CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(String.join(
-                        ", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
-                + (rest > 0 ? " and " + rest + " more" : ""));
+        return CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg(
+                "domains",
+                String.join(", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
+                        + (rest > 0 ? " and " + rest + " more" : "")));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -112,7 +114,8 @@ public final class AddressWatcher implements AutoCloseable {
         if (!own.unreachable()) {
             problem = null;
         } else if (problem == null) {
-            Problem found = CoreProblem.NO_NETWORK_ADDRESS.of(own.current().getHostAddress());
+            Problem found = CoreProblem.NO_NETWORK_ADDRESS.of(
+                    arg("address", own.current().getHostAddress()));
             problem = found;
             log.warn("{}", found.sentence());
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.admin.ApiTokenKey;
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
@@ -311,7 +313,8 @@ public final class ClusterIdentity {
             unsaved = false;
             problems.set(List.of());
         } catch (IOException e) {
-            Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(directory.path(), IoErrorText.text(e));
+            Problem problem = CoreProblem.CREDENTIAL_NOT_SAVED.of(
+                    arg("directory", directory.path()), arg("error", IoErrorText.text(e)));
             // The logger is not a constant, because commands use this class and need no logging library.
             LoggerFactory.getLogger(ClusterIdentity.class).warn("{}", problem.sentence());
             unsaved = true;
@@ -334,7 +337,7 @@ public final class ClusterIdentity {
                                 .joinToken()
                                 .flatMap(token -> token.grant().joinsUntil())
                                 .filter(end -> end.isBefore(now.plus(NEAR_END)))
-                                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRING.of(end))
+                                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRING.of(arg("time", end)))
                                 .stream())
                 .toList();
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.ClusterProblem;
@@ -22,7 +24,7 @@ public final class ClusterProblems {
 
             case MESSAGE_INVALID -> CoreProblem.CLUSTER_MESSAGE_INVALID;
         };
-        return code.of(toSentence(problem.message()), toSentence(problem.hint()));
+        return code.of(arg("diagnosis", toSentence(problem.message())), arg("advice", toSentence(problem.hint())));
     }
 
     private static String toSentence(String text) {

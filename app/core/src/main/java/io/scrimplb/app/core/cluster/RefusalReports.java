@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.cluster;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
@@ -36,7 +38,7 @@ public final class RefusalReports {
 
         Problems.Change change = reports.computeIfAbsent(loadBalancer.id(), id -> new Problems())
                 .set(problems.stream()
-                        .map(line -> CoreProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), line))
+                        .map(line -> CoreProblem.ANNOUNCEMENT_REFUSED.about(loadBalancer.name(), arg("report", line)))
                         .toList());
         if (!change.ended().isEmpty() && problems().isEmpty()) {
             log.info(

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.peers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.peers.RosterMessage.Entry;
 import io.scrimplb.app.core.peers.RosterMessage.State;
 import io.scrimplb.app.core.process.CoreProblem;
@@ -140,8 +142,8 @@ public final class Roster implements AutoCloseable {
             if (peer != null && ahead.abs().compareTo(CLOCK_TOLERANCE) >= 0) {
                 problems.add(CoreProblem.CLOCKS_DIFFER.about(
                         displayName(peer.name(), address),
-                        ahead.abs().toSeconds(),
-                        ahead.isNegative() ? "behind" : "ahead of"));
+                        arg("seconds", ahead.abs().toSeconds()),
+                        arg("direction", ahead.isNegative() ? "behind" : "ahead of")));
             }
         });
         return problems;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.process;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -42,8 +43,8 @@ final class ProblemsTest {
     @Test
     void causesComeFirstAndArgumentsAreNotExpanded() {
         Problem problem = CoreProblem.CERTIFICATE_EXPIRED
-                .about("a.test", "noon")
-                .withCause(CoreProblem.CERTIFICATE_FILE_INVALID.about("a.test", "is {name} meant?"));
+                .about("a.test", arg("time", "noon"))
+                .withCause(CoreProblem.CERTIFICATE_FILE_INVALID.about("a.test", arg("error", "is {name} meant?")));
 
         assertThat(problem.message())
                 .isEqualTo("The certificate file cannot be used: is {name} meant? The certificate expired at noon.");

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.process;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -15,7 +17,7 @@ public final class TestProblems {
         String summary = subject.name().isEmpty() ? "{machine} has a problem" : "{name} needs attention";
         var definition = new ProblemCode.Definition(severity, subject.kind(), summary, "{message}", "", "");
         return new ProblemCode.Received("test", definition)
-                .about(subject.name(), message)
+                .about(subject.name(), arg("message", message))
                 .withSince(since);
     }
 
@@ -33,7 +35,7 @@ public final class TestProblems {
 
     public static Problem inCondition(Subject subject, String condition, String summary, String message) {
         return new ProblemCode.Received("test", Problem.Severity.ERROR, subject.kind(), condition)
-                .about(subject.name(), summary, message, "")
+                .about(subject.name(), arg("summary", summary), arg("message", message), arg("hint", ""))
                 .withSince(Instant.EPOCH);
     }
 }

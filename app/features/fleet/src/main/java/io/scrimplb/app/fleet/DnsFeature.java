@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
@@ -82,7 +84,7 @@ public final class DnsFeature implements Feature, OwnNameServers {
             throw new StartException(
                     StartException.Kind.PORT,
                     FleetProblem.DNS_PORT_NOT_BOUND
-                            .of(String.valueOf(e.getMessage()))
+                            .of(arg("error", String.valueOf(e.getMessage())))
                             .details());
         }
     }

@@ -2,10 +2,12 @@ package io.scrimplb.app.model.problem;
 
 import io.scrimplb.app.model.problem.Problem.Severity;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A kind of {@link Problem}. Each module declares its codes in an enum, called its catalogue. The reference page {@code
@@ -17,7 +19,7 @@ public interface ProblemCode {
      * The default severity and the message templates for one kind of problem.
      *
      * <p>In a template, <code>{name}</code> is the affected object and <code>{machine}</code> is the affected machine.
-     * Other placeholders are filled from the arguments, in order of first appearance.
+     * Other placeholders are filled from the {@linkplain #arg arguments} with their names.
      *
      * @param kind the type of the affected object, such as "application"
      * @param summary a headline without a final period
@@ -38,7 +40,7 @@ public interface ProblemCode {
             return summary.contains('{' + Problem.MACHINE + '}');
         }
 
-        /** Returns the names of the parameters, in the order in which their arguments are passed. */
+        /** Returns the names of the placeholders that need an argument. */
         public List<String> parameters() {
             List<String> names = new ArrayList<>();
             String text = summary + message + hint;
@@ -73,6 +75,13 @@ public interface ProblemCode {
         }
     }
 
+    /** The text that replaces the placeholder with this name. */
+    record Argument(String name, String value) {}
+
+    static Argument arg(String name, Object value) {
+        return new Argument(name, String.valueOf(value));
+    }
+
     static Definition error(String kind, String summary, String message, String hint) {
         return new Definition(Severity.ERROR, kind, summary, message, hint, "");
     }
@@ -101,23 +110,22 @@ public interface ProblemCode {
     }
 
     /** Creates a problem about an object that needs no name, such as the machine's only configuration file. */
-    default Problem of(Object... arguments) {
+    default Problem of(Argument... arguments) {
         return about("", arguments);
     }
 
     /**
      * Creates a problem about the named subject. The problem has no timestamp yet; the {@code Problems} class records
      * when it is first seen.
+     *
+     * @throws IllegalArgumentException unless there is exactly one argument for each parameter
      */
-    default Problem about(String subjectName, Object... arguments) {
+    default Problem about(String subjectName, Argument... arguments) {
         Definition definition = definition();
-        List<String> parameters = definition.parameters();
-        if (parameters.size() != arguments.length) {
-            throw new IllegalArgumentException(id() + " takes the arguments " + parameters);
-        }
-        Map<String, String> values = new HashMap<>();
-        for (int i = 0; i < arguments.length; i++) {
-            values.put(parameters.get(i), String.valueOf(arguments[i]));
+        Map<String, String> values =
+                Arrays.stream(arguments).collect(Collectors.toMap(Argument::name, Argument::value));
+        if (!values.keySet().equals(Set.copyOf(definition.parameters()))) {
+            throw new IllegalArgumentException(id() + " takes the arguments " + definition.parameters());
         }
         Subject subject = new Subject(definition.kind(), subjectName);
         return new Problem(

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.problem;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
@@ -30,6 +31,7 @@ public enum SettingProblem implements ProblemCode {
     public Problem at(ValueOrigin origin, String path, String message) {
         String source = origin instanceof ValueOrigin.Default ? "" : origin.toString();
         String separator = source.isEmpty() || path.isEmpty() ? "" : " ";
-        return about(path, source + separator + path, message).withOrigin(origin);
+        return about(path, arg("place", source + separator + path), arg("error", message))
+                .withOrigin(origin);
     }
 }

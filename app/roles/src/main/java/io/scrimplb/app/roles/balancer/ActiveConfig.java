@@ -1,5 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateFileWatcher;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.TlsConfig;
@@ -249,7 +251,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
         for (Problem problem : read.problems()) {
-            problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(problem));
+            problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(arg("error", problem)));
         }
         SharedConfig before = documents.config();
         boolean hadProblems = !documents.problems().isEmpty();

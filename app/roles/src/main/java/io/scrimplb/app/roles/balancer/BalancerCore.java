@@ -141,7 +141,6 @@ public final class BalancerCore {
             boolean replacing) {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
         ClusterMark mark = ClusterSetup.mark(identity.original());
-        long heapBytes = MemoryPlan.applicationHeapBytes();
         this.identity = identity;
         this.listen = listen;
         this.proxy = proxy;
@@ -156,16 +155,7 @@ public final class BalancerCore {
         this.files = new SavedStates(state, Worker::named);
         this.roster = new Roster(peers, files, Worker.named("roster"), clock);
         var credentials = new CredentialStore(peers, roster, files, Worker.named("credentials"), clock);
-        this.cluster = new ClusterMembership(
-                loaded,
-                identity,
-                credentials,
-                new CredentialRenewal(identity, Role.LOAD_BALANCER, credentials::learn),
-                peers,
-                roster,
-                metrics,
-                this::moved,
-                () -> proxy.activeExchanges() > 0 ? drainTime() : Duration.ZERO);
+        this.cluster = createMembership(loaded, credentials);
         this.access = new AccessControl(credentials, identity, roster, cluster::joined);
         this.admin =
                 new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
@@ -182,6 +172,61 @@ public final class BalancerCore {
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
         var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
+        this.control = createControlLoop(uncovered, savedBackends, gate);
+        conditions.useRollouts(() -> control.status().registry().applications());
+        this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
+        proxy.addLocalEndpoints(local);
+        this.config = new ActiveConfig(
+                loaded,
+                listen,
+                control,
+                new CertificateFileWatcher(certificates),
+                local,
+                () -> cluster.ownAddresses(admin.address()));
+        var credentialProblems = new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
+        this.status = new LoadBalancerStatus(
+                certificates,
+                control,
+                proxy,
+                config,
+                listen,
+                this::extensionUsesDefaultPort,
+                credentialProblems::absent,
+                this::label);
+        var leases = createLeases(mark);
+        this.routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
+        var delivery = new CertificateDelivery(control, this::certificatesNotReady);
+        certificates.listen(delivery::deliver);
+        this.readiness = routing.readiness(delivery::notReady, context::notReady);
+        if (replacing) {
+            readiness.replacesAnother();
+        }
+
+        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
+        var answers = new PlacementAnswers(
+                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
+        this.stateFiles = Feature.of(files);
+        this.placements = Feature.onOpen(to -> to.addListener(answers));
+        this.proxyShutdown = Feature.onClose(proxy::close);
+
+        addCommonFeatures(credentials, leases, guards, savedBackends, credentialProblems, uncovered, mark);
+    }
+
+    private ClusterMembership createMembership(LoadedConfig loaded, CredentialStore credentials) {
+        return new ClusterMembership(
+                loaded,
+                identity,
+                credentials,
+                new CredentialRenewal(identity, Role.LOAD_BALANCER, credentials::learn),
+                peers,
+                roster,
+                metrics,
+                this::moved,
+                () -> proxy.activeExchanges() > 0 ? drainTime() : Duration.ZERO);
+    }
+
+    private ControlLoop createControlLoop(MissingCertificates uncovered, SavedBackends savedBackends, ClientGate gate) {
         var updater = new ProxyUpdater(
                 proxy,
                 this::applySpec,
@@ -194,30 +239,11 @@ public final class BalancerCore {
                 gate,
                 labels,
                 listen.open());
-        this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
-        conditions.useRollouts(() -> control.status().registry().applications());
-        this.local = new LocalApplications(Optional.empty(), Optional.of(state.path()), directories);
-        proxy.addLocalEndpoints(local);
-        this.config = new ActiveConfig(
-                loaded,
-                listen,
-                control,
-                new CertificateFileWatcher(certificates),
-                local,
-                () -> cluster.ownAddresses(admin.address()));
-        var tunnels = new TunnelledBackends(proxy, control);
-        var credentialProblems = new CredentialProblems(
-                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
-        this.status = new LoadBalancerStatus(
-                certificates,
-                control,
-                proxy,
-                config,
-                listen,
-                this::extensionUsesDefaultPort,
-                credentialProblems::absent,
-                this::label);
-        var leases = new LeaseService(
+        return new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
+    }
+
+    private LeaseService createLeases(ClusterMark mark) {
+        return new LeaseService(
                 control,
                 proxy.healthChecks(),
                 new LeaseTable(
@@ -227,11 +253,19 @@ public final class BalancerCore {
                         roster,
                         () -> cluster.address().getAddress(),
                         Worker.named("leases"),
-                        heapBytes),
+                        MemoryPlan.applicationHeapBytes()),
                 peers);
-        var revocations = new Revocations(access::admits, control, leases, proxy);
-        credentials.onRevocation(revocations::enforce);
-        identity.onRotation(revocations::enforce);
+    }
+
+    private void addCommonFeatures(
+            CredentialStore credentials,
+            LeaseService leases,
+            GuardTable guards,
+            SavedBackends savedBackends,
+            CredentialProblems credentialProblems,
+            MissingCertificates uncovered,
+            ClusterMark mark) {
+        var tunnels = new TunnelledBackends(proxy, control);
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),
@@ -241,22 +275,6 @@ public final class BalancerCore {
                 new SavedRollouts(files, mark),
                 Worker.named("rollouts"));
         var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
-        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
-        var answers = new PlacementAnswers(
-                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
-        this.routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
-        var delivery = new CertificateDelivery(control, this::certificatesNotReady);
-        certificates.listen(delivery::deliver);
-        this.readiness = routing.readiness(delivery::notReady, context::notReady);
-        if (replacing) {
-            readiness.replacesAnother();
-        }
-
-        // ---- The order of the features
-        this.stateFiles = Feature.of(files);
-        this.placements = Feature.onOpen(to -> to.addListener(answers));
-        this.proxyShutdown = Feature.onClose(proxy::close);
-
         // When a member joins or leaves, the features are notified in this order. Keep 'tunnels' last in this call: it
         // triggers a routing update, which needs the new peer list and readiness.
         opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
@@ -271,12 +289,13 @@ public final class BalancerCore {
                 routing,
                 status,
                 credentialProblems);
-        opening.last(Feature.onOpen(to -> {
-            to.addResources(CredentialResources.of(access, config::loaded));
-            revocations.begin(registry);
-        }));
+        opening.last(revocations(credentials, leases));
         opening.last(api(rollouts, leases, uncovered), admin);
 
+        orderStartAndStop(tunnels);
+    }
+
+    private void orderStartAndStop(TunnelledBackends tunnels) {
         // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
         starting.last(admin, cluster, Features.OTHERS);
 
@@ -294,6 +313,17 @@ public final class BalancerCore {
         stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
         stopping.last(
                 Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
+    }
+
+    /** Returns a feature that offers the API for credentials, and enforces their revocation. */
+    private Feature revocations(CredentialStore credentials, LeaseService leases) {
+        var revocations = new Revocations(access::admits, control, leases, proxy);
+        credentials.onRevocation(revocations::enforce);
+        identity.onRotation(revocations::enforce);
+        return Feature.onOpen(to -> {
+            to.addResources(CredentialResources.of(access, config::loaded));
+            revocations.begin(registry);
+        });
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.cluster.ClusterAddress;
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.ClusterSetup;
@@ -164,11 +166,11 @@ public final class ClusterMembership implements Feature {
         }
         published()
                 .flatMap(SeedPublisher.Status::lastError)
-                .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(error)));
+                .ifPresent(error -> found.add(RoutingProblem.SEED_NOT_PUBLISHED.of(arg("error", error))));
         // Finding the other load balancers takes a while after startup. Do not report them as missing during that time.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
             for (Map.Entry<String, String> lost : roster.lost().entrySet()) {
-                found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), lost.getValue()));
+                found.add(RoutingProblem.BALANCER_GONE.about(lost.getKey(), arg("id", lost.getValue())));
             }
         }
         return found;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -77,7 +79,8 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
             return new ListenDefaults(everywhere, http, https);
         }
         String port = (tls.on() ? https : http) + (tls.on() && usesHttp ? " (" + http + " redirects to it)" : "");
-        Problem problem = RoutingProblem.STANDARD_PORTS_UNAVAILABLE.of(port, String.join(" and ", obstacles));
+        Problem problem = RoutingProblem.STANDARD_PORTS_UNAVAILABLE.of(
+                arg("port", port), arg("errors", String.join(" and ", obstacles)));
         log.warn("{}", problem.sentence());
         return new ListenDefaults(everywhere, http, https, true, Optional.of(problem));
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.model.application.Application;
@@ -215,7 +217,9 @@ public final class ConditionReports {
     public synchronized Optional<Problem> problem() {
         return Collections.disjoint(draining(), known)
                 ? Optional.empty()
-                : Optional.of(RoutingProblem.APPLICATIONS_DRAINED.of(names()).withSince(drainedSince));
+                : Optional.of(RoutingProblem.APPLICATIONS_DRAINED
+                        .of(arg("applications", names()))
+                        .withSince(drainedSince));
     }
 
     /** Returns a reminder for a user who changes a drained application, or empty if the application is in service. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.control;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problems;
@@ -65,13 +67,13 @@ final class ProblemTracker {
         boolean affectsClients =
                 problem.kind() == SpecProblem.Kind.LISTENER || problem.kind() == SpecProblem.Kind.CERTIFICATE;
         return switch (problem.reason()) {
-            case PORT_IN_USE -> RoutingProblem.PORT_IN_USE.about(name, problem.message());
-            case PORT_NOT_PERMITTED -> RoutingProblem.PORT_NOT_PERMITTED.about(name, problem.message());
-            case PORT_NOT_BOUND -> RoutingProblem.PORT_NOT_BOUND.about(name, problem.message());
-            case HTTP3_UNAVAILABLE -> RoutingProblem.HTTP3_UNAVAILABLE.about(name, problem.message());
+            case PORT_IN_USE -> RoutingProblem.PORT_IN_USE.about(name, arg("error", problem.message()));
+            case PORT_NOT_PERMITTED -> RoutingProblem.PORT_NOT_PERMITTED.about(name, arg("error", problem.message()));
+            case PORT_NOT_BOUND -> RoutingProblem.PORT_NOT_BOUND.about(name, arg("error", problem.message()));
+            case HTTP3_UNAVAILABLE -> RoutingProblem.HTTP3_UNAVAILABLE.about(name, arg("error", problem.message()));
             case INVALID ->
                 RoutingProblem.PROXY_SETTING_REJECTED
-                        .of(problem.object(), problem.message())
+                        .of(arg("object", problem.object()), arg("error", problem.message()))
                         .withSubject(new Subject(problem.kind().label(), name))
                         .withSeverity(affectsClients ? Problem.Severity.ERROR : Problem.Severity.WARNING);
         };

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -31,7 +33,7 @@ public interface DirectoryServers {
 
         @Override
         public Optional<Problem> checkPaths() {
-            return Optional.of(RoutingProblem.DIRECTORIES_UNSUPPORTED.of(directory.dir()));
+            return Optional.of(RoutingProblem.DIRECTORIES_UNSUPPORTED.of(arg("directory", directory.dir())));
         }
 
         @Override

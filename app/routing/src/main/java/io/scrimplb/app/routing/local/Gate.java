@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.netty.channel.Channel;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problems;
@@ -157,7 +159,7 @@ final class Gate {
             var unused = connection.closeFuture().addListener(closed -> giveBack(application));
             return true;
         }
-        Problem full = RoutingProblem.LOCAL_CONNECTION_LIMIT.of(maxConnections);
+        Problem full = RoutingProblem.LOCAL_CONNECTION_LIMIT.of(arg("limit", maxConnections));
         if (problem().isEmpty()) {
             log.warn("{}", full.sentence());
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.model.application.Application;
@@ -234,8 +236,8 @@ final class ServedTargets implements LocalEndpoint.Finder {
             if (!closed) {
                 port.setListening(
                         !endpoint.hasStopped(),
-                        cause -> ofPaths.set(
-                                RoutingProblem.CONNECTIONS_NOT_ACCEPTED.of(String.valueOf(cause.getMessage()))));
+                        cause -> ofPaths.set(RoutingProblem.CONNECTIONS_NOT_ACCEPTED.of(
+                                arg("error", String.valueOf(cause.getMessage())))));
                 nextCheck.cancel();
                 nextCheck = timer.after(delay, this::startCheck);
             }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.netty.channel.Channel;
 import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.app.core.process.Worker;
@@ -112,12 +114,14 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
             if (ConnectFailures.noFileDescriptor(e)) {
                 attempt.result().completeExceptionally(e);
             } else if (ConnectFailures.isBacklogFull(e)) {
-                problem.set(RoutingProblem.SOCKET_BUSY.of(socket.path(), IoErrorText.text(e)));
+                problem.set(
+                        RoutingProblem.SOCKET_BUSY.of(arg("socket", socket.path()), arg("error", IoErrorText.text(e))));
                 timer.after(RETRY, () -> enqueue(attempt));
             } else if (UnixSockets.isChanging(e) && attempt.retries().incrementAndGet() <= UnixSockets.MAX_RETRIES) {
                 timer.after(RETRY, () -> enqueue(attempt));
             } else {
-                problem.set(RoutingProblem.SOCKET_CLOSED.of(socket.path(), IoErrorText.text(e)));
+                problem.set(RoutingProblem.SOCKET_CLOSED.of(
+                        arg("socket", socket.path()), arg("error", IoErrorText.text(e))));
                 setStopped(true);
                 attempt.result().completeExceptionally(new ConnectException("connection refused"));
             }

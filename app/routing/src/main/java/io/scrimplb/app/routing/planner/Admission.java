@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
@@ -75,7 +77,9 @@ final class Admission {
                     .dropWhile(name -> !settings.ownCluster().contains(name))
                     .collect(Collectors.joining(" > "));
             findings.add(
-                    definition, RegistryProblem.TREE_LOOP.of(definition.source().handle(), loop));
+                    definition,
+                    RegistryProblem.TREE_LOOP.of(
+                            arg("source", definition.source().handle()), arg("path", loop)));
             return;
         }
 
@@ -137,14 +141,15 @@ final class Admission {
             faults.add(
                     asked == port
                             ? fault.get()
-                            : fault.get().withCause(RegistryProblem.LISTEN_PORT_REDIRECTS.of(asked)));
+                            : fault.get().withCause(RegistryProblem.LISTEN_PORT_REDIRECTS.of(arg("port", asked))));
             return List.of();
         }
         if (protocol.takesWholePort()) {
             return List.of(Route.wholePort(port, !protocol.usesTcp()));
         }
         if (protocol == ApplicationProtocol.TLS && application.domains().isEmpty()) {
-            faults.add(RegistryProblem.DOMAINS_MISSING.of(definition.source().handle()));
+            faults.add(RegistryProblem.DOMAINS_MISSING.of(
+                    arg("source", definition.source().handle())));
             return List.of();
         }
         Route.Kind kind = protocol.isHttp() ? Route.Kind.HTTP : Route.Kind.PASSTHROUGH;
@@ -159,17 +164,24 @@ final class Admission {
     private Optional<Problem> portFault(Source source, ApplicationProtocol protocol, int port) {
         Claims claims = source.claims();
         if (source.kind() != Source.Kind.STATIC && !policy.allowsPort(port)) {
-            return Optional.of(RegistryProblem.LISTEN_PORT_NOT_ALLOWED.of(source.handle(), port));
+            return Optional.of(
+                    RegistryProblem.LISTEN_PORT_NOT_ALLOWED.of(arg("source", source.handle()), arg("port", port)));
         }
         if (!claims.allowsPort(port)) {
             return Optional.of(RegistryProblem.LISTEN_PORT_NOT_IN_TOKEN.of(
-                    source.handle(), port, Findings.listed(claims.ports())));
+                    arg("source", source.handle()),
+                    arg("port", port),
+                    arg("allowed", Findings.listed(claims.ports()))));
         }
         if (protocol.takesWholePort() && !claims.allowsWholePort(port)) {
             RegistryProblem code = claims.namesPorts()
                     ? RegistryProblem.WHOLE_PORT_IS_SHARED
                     : RegistryProblem.WHOLE_PORT_NOT_IN_TOKEN;
-            return Optional.of(code.of(source.handle(), protocol.label(), port, Findings.listed(claims.domains())));
+            return Optional.of(code.of(
+                    arg("source", source.handle()),
+                    arg("protocol", protocol.label()),
+                    arg("port", port),
+                    arg("domains", Findings.listed(claims.domains()))));
         }
         return Optional.empty();
     }
@@ -190,19 +202,22 @@ final class Admission {
                 beyondCredential.add(shown);
             } else if (login.isPresent()) {
                 faults.add(RegistryProblem.RESERVED_FOR_LOGIN.of(
-                        source.handle(), host, login.get().name()));
+                        arg("source", source.handle()),
+                        arg("claim", host),
+                        arg("login", login.get().name())));
             } else {
                 hosts.add(host);
             }
         }
         if (!forbidden.isEmpty()) {
-            faults.add(RegistryProblem.DOMAINS_NOT_ALLOWED.of(source.handle(), Findings.listed(forbidden)));
+            faults.add(RegistryProblem.DOMAINS_NOT_ALLOWED.of(
+                    arg("source", source.handle()), arg("domains", Findings.listed(forbidden))));
         }
         if (!beyondCredential.isEmpty()) {
             faults.add(RegistryProblem.DOMAINS_NOT_IN_TOKEN.of(
-                    source.handle(),
-                    Findings.listed(beyondCredential),
-                    Findings.listed(source.claims().domains())));
+                    arg("source", source.handle()),
+                    arg("domains", Findings.listed(beyondCredential)),
+                    arg("allowed", Findings.listed(source.claims().domains()))));
         }
         return hosts;
     }
@@ -216,10 +231,13 @@ final class Admission {
             if (PathPrefix.isPattern(path)) {
                 prefix = PathPrefix.beforePattern(path);
                 faults.add(RegistryProblem.PATH_IS_PATTERN.of(
-                        source.handle(), QuotedText.line(path), QuotedText.line(prefix)));
+                        arg("source", source.handle()),
+                        arg("pattern", QuotedText.line(path)),
+                        arg("prefix", QuotedText.line(prefix))));
             }
             if (source.kind() != Source.Kind.STATIC && (prefix + '/').startsWith(CHALLENGES)) {
-                faults.add(RegistryProblem.PATH_RESERVED_FOR_ACME.of(source.handle(), QuotedText.line(path)));
+                faults.add(RegistryProblem.PATH_RESERVED_FOR_ACME.of(
+                        arg("source", source.handle()), arg("path", QuotedText.line(path))));
             } else {
                 paths.add(prefix);
             }
@@ -244,7 +262,8 @@ final class Admission {
             definition.addresses().stream()
                     .filter(InetSocketAddress::isUnresolved)
                     .forEach(address -> findings.add(
-                            definition, RegistryProblem.STATIC_ADDRESS_UNRESOLVED.of(address.getHostString())));
+                            definition,
+                            RegistryProblem.STATIC_ADDRESS_UNRESOLVED.of(arg("host", address.getHostString()))));
             return definition.addresses().stream()
                     .filter(address -> !address.isUnresolved())
                     .toList();
@@ -255,9 +274,10 @@ final class Admission {
         EndpointAddressRules.Verdict verdict = settings.addresses().check(source, application);
         if (verdict.refusal() != null) {
             Problem fault = application.host() != null
-                    ? RegistryProblem.ENDPOINT_ADDRESS_REFUSED.of(source.handle())
+                    ? RegistryProblem.ENDPOINT_ADDRESS_REFUSED.of(arg("source", source.handle()))
                     : RegistryProblem.ADDRESS_REFUSED.of(
-                            source.handle(), source.kind() == Source.Kind.LEASE ? "address" : "advertise-address");
+                            arg("source", source.handle()),
+                            arg("setting", source.kind() == Source.Kind.LEASE ? "address" : "advertise-address"));
             faults.add(fault.withCause(verdict.refusal()));
         }
         return Stream.ofNullable(verdict.address()).toList();
@@ -282,9 +302,9 @@ final class Admission {
         boolean hasTarget =
                 source.kind() == Source.Kind.STATIC || application.hasPort() || application.endpoint() != null;
         if (effective.isEmpty()) {
-            faults.add(RegistryProblem.FILTERS_INVALID.of(source.handle()));
+            faults.add(RegistryProblem.FILTERS_INVALID.of(arg("source", source.handle())));
         } else if (!hasTarget && effective.get().filters().stream().noneMatch(RespondSpec.class::isInstance)) {
-            faults.add(RegistryProblem.APPLICATION_PORT_MISSING.of(source.handle()));
+            faults.add(RegistryProblem.APPLICATION_PORT_MISSING.of(arg("source", source.handle())));
         }
         return effective;
     }
@@ -294,7 +314,7 @@ final class Admission {
             return Optional.of(ConnectionTerms.of(definition.application().options()));
         } catch (PemException e) {
             faults.add(RegistryProblem.BACKEND_CA_INVALID.of(
-                    definition.source().handle(), String.valueOf(e.getMessage())));
+                    arg("source", definition.source().handle()), arg("error", String.valueOf(e.getMessage()))));
             return Optional.empty();
         }
     }
@@ -304,12 +324,12 @@ final class Admission {
         Source source = definition.source();
         String name = definition.application().name();
         findLogin(login -> login.isServedBy(name))
-                .ifPresent(login -> faults.add(
-                        RegistryProblem.RESERVED_FOR_LOGIN.of(source.handle(), "the name " + name, login.name())));
+                .ifPresent(login -> faults.add(RegistryProblem.RESERVED_FOR_LOGIN.of(
+                        arg("source", source.handle()), arg("claim", "the name " + name), arg("login", login.name()))));
 
         List<FilterSpec> filters = policy.defaults().ownFilters(definition.application());
         if (!ClientListSpec.files(filters).isEmpty()) {
-            faults.add(RegistryProblem.LIST_FILE_NOT_ALLOWED.of(source.handle()));
+            faults.add(RegistryProblem.LIST_FILE_NOT_ALLOWED.of(arg("source", source.handle())));
         }
 
         // With another Host header, a request could reach other sites of a server that the backend shares.
@@ -324,7 +344,8 @@ final class Admission {
                         ? ownMachine
                         : source.claims().allowsDomain(host) && policy.allowsDomain(host);
                 if (!allowed) {
-                    faults.add(RegistryProblem.REWRITE_HOST_NOT_ALLOWED.of(source.handle(), host));
+                    faults.add(RegistryProblem.REWRITE_HOST_NOT_ALLOWED.of(
+                            arg("source", source.handle()), arg("host", host)));
                 }
             }
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -92,9 +94,11 @@ final class AuthBinding {
                     application,
                     RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
                             name,
-                            misfit.fault(),
-                            Findings.listed(affected.stream().sorted().toList()),
-                            misfit.remedy()));
+                            arg("error", misfit.fault()),
+                            arg(
+                                    "domains",
+                                    Findings.listed(affected.stream().sorted().toList())),
+                            arg("remedy", misfit.remedy())));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
@@ -137,7 +139,7 @@ public record EndpointAddressRules(
         }
         AddressRange network = endpoint.network();
         if (network != null && (seen == null || !(isThisHost(seen) || network.contains(seen)))) {
-            return Verdict.refused(RegistryProblem.ADDRESS_IN_CONTAINER_NETWORK.of(endpoint.host()));
+            return Verdict.refused(RegistryProblem.ADDRESS_IN_CONTAINER_NETWORK.of(arg("address", endpoint.host())));
         }
         return check(memberAddress, endpoint.host(), application, facts);
     }
@@ -163,7 +165,7 @@ public record EndpointAddressRules(
             return Verdict.refused(RegistryProblem.ADDRESS_NOT_NUMERIC.of());
         }
         if (port < 1 || port > 65_535) {
-            return Verdict.refused(RegistryProblem.ADDRESS_PORT_INVALID.of(port));
+            return Verdict.refused(RegistryProblem.ADDRESS_PORT_INVALID.of(arg("port", port)));
         }
         Optional<Problem> refusal = reserved(host).or(() -> embeddedIpv4(host).flatMap(EndpointAddressRules::reserved));
         if (refusal.isPresent()) {
@@ -171,7 +173,7 @@ public record EndpointAddressRules(
         }
         String shown = host.getHostAddress();
         if (TunnelAddress.is(host) && !host.equals(seen)) {
-            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(shown));
+            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(arg("address", shown)));
         }
         boolean onThisHost = seen != null && isThisHost(seen);
         if (!onThisHost
@@ -179,8 +181,8 @@ public record EndpointAddressRules(
                         || embeddedIpv4(host).filter(this::reachesThisHost).isPresent())) {
             return Verdict.refused(
                     host.isLoopbackAddress() && seen != null && !host.equals(memberAddress)
-                            ? RegistryProblem.ADDRESS_NEEDS_TUNNEL.of(shown)
-                            : RegistryProblem.ADDRESS_OF_THIS_HOST.of(shown));
+                            ? RegistryProblem.ADDRESS_NEEDS_TUNNEL.of(arg("address", shown))
+                            : RegistryProblem.ADDRESS_OF_THIS_HOST.of(arg("address", shown)));
         }
         boolean named = !limited || facts.claims().allowsAddress(host);
         // An operator's backend on this host may announce any private address, such as a container's. This is safe
@@ -192,13 +194,17 @@ public record EndpointAddressRules(
         boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;
         if (!named && !proven) {
             return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
-                    shown,
-                    seen == null ? "an address that this load balancer has not verified yet" : seen.getHostAddress()));
+                    arg("address", shown),
+                    arg(
+                            "origin",
+                            seen == null
+                                    ? "an address that this load balancer has not verified yet"
+                                    : seen.getHostAddress())));
         }
         // Do not let a backend claim another load balancer's address. Connecting from that address proves nothing,
         // because every connection that the load balancer forwards comes from there too.
         if (!named && otherLoadBalancers.contains(host)) {
-            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(shown));
+            return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_BALANCER.of(arg("address", shown)));
         }
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
         if (application.protocol().usesTcp()
@@ -206,7 +212,8 @@ public record EndpointAddressRules(
                         || ((limited || application.isContainer())
                                 && ownPorts.contains(port)
                                 && reachesThisHost(host)))) {
-            return Verdict.refused(RegistryProblem.ADDRESS_OF_INTERNAL_PORT.of(port, shown));
+            return Verdict.refused(
+                    RegistryProblem.ADDRESS_OF_INTERNAL_PORT.of(arg("port", port), arg("address", shown)));
         }
         return new Verdict(endpoint, null);
     }
@@ -248,13 +255,13 @@ public record EndpointAddressRules(
         if (host.isLinkLocalAddress()) {
             // Reject link-local addresses. 169.254/16 contains cloud metadata services, and an fe80::/10 address means
             // a different host on each link.
-            return Optional.of(RegistryProblem.ADDRESS_LINK_LOCAL.of(shown));
+            return Optional.of(RegistryProblem.ADDRESS_LINK_LOCAL.of(arg("address", shown)));
         }
         if (host.isAnyLocalAddress() || host.isMulticastAddress()) {
-            return Optional.of(RegistryProblem.ADDRESS_NOT_UNICAST.of(shown));
+            return Optional.of(RegistryProblem.ADDRESS_NOT_UNICAST.of(arg("address", shown)));
         }
         if (METADATA.contains(host)) {
-            return Optional.of(RegistryProblem.ADDRESS_OF_METADATA_SERVICE.of(shown));
+            return Optional.of(RegistryProblem.ADDRESS_OF_METADATA_SERVICE.of(arg("address", shown)));
         }
         return Optional.empty();
     }

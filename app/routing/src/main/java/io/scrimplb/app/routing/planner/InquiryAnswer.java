@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
@@ -35,7 +37,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
                 .flatMap(candidate -> candidate.routes().stream())
                 .toList()) {
             if (wouldForwardToItself(wanted, route.port())) {
-                obstacles.add(RegistryProblem.ADD_SAME_PORT.about(name, ListenPort.of(route)));
+                obstacles.add(RegistryProblem.ADD_SAME_PORT.about(name, arg("port", ListenPort.of(route))));
             }
         }
         // The new definition may come first in the order, but a command must not take anything from a running
@@ -57,7 +59,8 @@ public record InquiryAnswer(Plan plan, Source asker) {
             return Optional.empty();
         }
         if (!holder.name().equals(added)) {
-            return Optional.of(RegistryProblem.ADD_ROUTE_TAKEN.about(added, holder.name(), route));
+            return Optional.of(
+                    RegistryProblem.ADD_ROUTE_TAKEN.about(added, arg("holder", holder.name()), arg("route", route)));
         }
         boolean shared = own(holder.members(), added).count() < holder.members().size();
         return shared ? Optional.of(RegistryProblem.ADD_NAME_TAKEN.about(added)) : Optional.empty();
@@ -112,7 +115,9 @@ public record InquiryAnswer(Plan plan, Source asker) {
                     number,
                     Placement.State.REFUSED,
                     List.of(),
-                    List.of(RegistryProblem.ADD_PORT_NOT_OPEN.about(name, port).details()));
+                    List.of(RegistryProblem.ADD_PORT_NOT_OPEN
+                            .about(name, arg("port", port))
+                            .details()));
         }
         if (own(members, name).count() < members.size()) {
             notes.add(

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
@@ -162,7 +164,7 @@ final class Listeners {
     private boolean grantPlainHttp(MergedApplication application, int port) {
         boolean wanted = wantsPlainHttp(application.first().settings());
         if (wanted && !application.allowsPort(port)) {
-            findings.add(application, RegistryProblem.PLAIN_HTTP_NOT_IN_TOKEN.of(port));
+            findings.add(application, RegistryProblem.PLAIN_HTTP_NOT_IN_TOKEN.of(arg("port", port)));
             return false;
         }
         return wanted;
@@ -182,7 +184,8 @@ final class Listeners {
                 if (tls.redirectPort().stream().noneMatch(tls::redirects)) {
                     findings.add(application, RegistryProblem.PLAIN_HTTP_WITHOUT_REDIRECT.of());
                 } else if (route.port() != tls.httpsPort()) {
-                    findings.add(application, RegistryProblem.PLAIN_HTTP_ON_OTHER_PORT.of(tls.httpsPort()));
+                    findings.add(
+                            application, RegistryProblem.PLAIN_HTTP_ON_OTHER_PORT.of(arg("port", tls.httpsPort())));
                 }
             }
         });
@@ -274,8 +277,9 @@ final class Listeners {
             upstreams.add(consoleUpstream());
         } else {
             claims.consoleDomain()
-                    .ifPresent(domain -> findings.add(
-                            RegistryProblem.CONSOLE_NEEDS_HTTPS.of(domain).withCause(whyHttpsIsOff())));
+                    .ifPresent(domain -> findings.add(RegistryProblem.CONSOLE_NEEDS_HTTPS
+                            .of(arg("domain", domain))
+                            .withCause(whyHttpsIsOff())));
         }
         if (!assignment.closed().isEmpty()) {
             upstreams.addAll(List.of(CLOSED, CLOSED_TLS));
@@ -345,7 +349,7 @@ final class Listeners {
 
     private Problem whyHttpsIsOff() {
         return tls.on()
-                ? RegistryProblem.HTTPS_PORT_IS_PLAIN.of(claims.defaultListenPort())
+                ? RegistryProblem.HTTPS_PORT_IS_PLAIN.of(arg("port", claims.defaultListenPort()))
                 : RegistryProblem.HTTPS_NOT_CONFIGURED.of();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
@@ -31,7 +33,7 @@ public final class LocalUpstream {
     /** Returns a problem if the address is reserved, which makes load balancers refuse it as an endpoint. */
     public static Optional<Problem> addressRefusal(InetAddress host) {
         return TunnelAddress.is(host)
-                ? Optional.of(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(host.getHostAddress()))
+                ? Optional.of(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(arg("address", host.getHostAddress())))
                 : EndpointAddressRules.reserved(host);
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
@@ -41,7 +43,7 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
                 .orElse(candidates.get(0));
         if (gate.isBlocked()) {
             findings.add(RegistryProblem.NO_VERSION_MAY_SERVE.about(
-                    first.name(), gate.versions().get(0).sentence()));
+                    first.name(), arg("state", gate.versions().get(0).sentence())));
         }
 
         List<Candidate> members = new ArrayList<>();
@@ -121,8 +123,9 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         } else {
             return Optional.empty();
         }
-        return Optional.of(
-                code.of(other.definition().place(), first.definition().place()));
+        return Optional.of(code.of(
+                arg("source", other.definition().place()),
+                arg("other", first.definition().place())));
     }
 
     /**
@@ -164,8 +167,8 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         return keys.isEmpty() || !other.answers() || !first.answers()
                 ? Optional.empty()
                 : Optional.of(RegistryProblem.SETTINGS_DIFFER.of(
-                        other.definition().place(),
-                        String.join(", ", keys),
-                        first.definition().place()));
+                        arg("source", other.definition().place()),
+                        arg("settings", String.join(", ", keys)),
+                        arg("other", first.definition().place())));
     }
 }

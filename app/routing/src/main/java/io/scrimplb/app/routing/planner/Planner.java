@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutInput;
@@ -81,7 +83,9 @@ public final class Planner {
                 byName.computeIfAbsent(candidate.name(), name -> new ArrayList<>())
                         .add(candidate);
             } else {
-                findings.add(candidate.definition(), RegistryProblem.TOO_MANY_GUARDS.of(Guards.limitFor(candidate)));
+                findings.add(
+                        candidate.definition(),
+                        RegistryProblem.TOO_MANY_GUARDS.of(arg("limit", Guards.limitFor(candidate))));
                 refusals.add(new Admission.Refusal(candidate.definition(), candidate.routes()));
             }
         }
@@ -116,7 +120,9 @@ public final class Planner {
                         .ifPresent(name -> heldBack.putIfAbsent(
                                 candidate,
                                 RegistryProblem.PROTECTION_DIFFERS.of(
-                                        candidate.definition().place(), tls.url(route), name)));
+                                        arg("source", candidate.definition().place()),
+                                        arg("url", tls.url(route)),
+                                        arg("holder", name))));
             }
         }
         if (heldBack.size() == named.size()) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
@@ -277,10 +278,10 @@ public enum RegistryProblem implements ProblemCode {
      *
      * @param details the arguments for the problem's message template, not including the list of routes
      */
-    record Obstacle(RegistryProblem code, List<Object> details) {
+    record Obstacle(RegistryProblem code, List<Argument> details) {
         Problem toProblem(List<Route> routes) {
-            return code.of(Stream.concat(Stream.of(Findings.listed(routes)), details.stream())
-                    .toArray());
+            return code.of(Stream.concat(Stream.of(arg("routes", Findings.listed(routes))), details.stream())
+                    .toArray(Argument[]::new));
         }
     }
 
@@ -295,7 +296,7 @@ public enum RegistryProblem implements ProblemCode {
         return definition;
     }
 
-    Obstacle obstacle(Object... details) {
+    Obstacle obstacle(Argument... details) {
         return new Obstacle(this, List.of(details));
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
@@ -115,7 +117,7 @@ final class RouteAssignment {
             return Optional.of(RegistryProblem.PORT_RESERVED_FOR_DNS.obstacle());
         }
         if (policy.claims().isHttpOnly(ListenPort.of(route)) && !canShare(route, Route.Kind.HTTP)) {
-            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP.obstacle(route.port()));
+            return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP.obstacle(arg("port", route.port())));
         }
         if (route.kind() == Route.Kind.UDP && tls.http3() && speaksTls(route.port())) {
             return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP3.obstacle());
@@ -136,17 +138,18 @@ final class RouteAssignment {
             String protocol = onPort.kind() == Route.Kind.PASSTHROUGH
                     ? "TLS"
                     : onPort.kind().name();
-            return Optional.of(RegistryProblem.PORT_TAKEN.obstacle(ListenPort.of(route), holder(onPort), protocol));
+            return Optional.of(RegistryProblem.PORT_TAKEN.obstacle(
+                    arg("port", ListenPort.of(route)), arg("holder", holder(onPort)), arg("protocol", protocol)));
         }
         Route onSite = firstOnSite.get(new Site(route.port(), route.host()));
         if (onSite != null && onSite.kind() != route.kind() && !route.kind().takesWholePort()) {
             RegistryProblem code = onSite.kind() == Route.Kind.HTTP
                     ? RegistryProblem.HOST_SERVED_BY_HTTP
                     : RegistryProblem.HOST_PASSED_THROUGH;
-            return Optional.of(code.obstacle(holder(onSite)));
+            return Optional.of(code.obstacle(arg("holder", holder(onSite))));
         }
         return served.containsKey(route)
-                ? Optional.of(RegistryProblem.ROUTE_TAKEN.obstacle(holder(route)))
+                ? Optional.of(RegistryProblem.ROUTE_TAKEN.obstacle(arg("holder", holder(route))))
                 : Optional.empty();
     }
 
@@ -169,13 +172,14 @@ final class RouteAssignment {
         return fallback(route)
                 .map(MergedApplication::name)
                 .filter(name -> policy.forwarding().logins().stream().anyMatch(login -> login.isServedBy(name)))
-                .map(RegistryProblem.ROUTE_OF_LOGIN::obstacle);
+                .map(name -> RegistryProblem.ROUTE_OF_LOGIN.obstacle(arg("holder", name)));
     }
 
     private Optional<Obstacle> guard(Candidate candidate, Route route) {
         Optional<String> guardedFor = guards.obstacle(candidate, route);
         guardedFor.ifPresent(name -> heldBack.putIfAbsent(route, candidate));
-        return guardedFor.map(name -> RegistryProblem.ROUTE_PROTECTED.obstacle(name, tls.url(route)));
+        return guardedFor.map(
+                name -> RegistryProblem.ROUTE_PROTECTED.obstacle(arg("holder", name), arg("url", tls.url(route))));
     }
 
     /** Closes the routes of refused definitions and of guards, unless they are served. Call this after {@link #assign}. */
@@ -206,7 +210,9 @@ final class RouteAssignment {
                     ? RegistryProblem.CLOSED_DEFINITION_INVALID
                     : RegistryProblem.CLOSED_APPLICATION_GONE;
             if (!heldBack.containsKey(route)) {
-                fallback(route).ifPresent(other -> findings.add(code.about(name, tls.url(route), other.name())));
+                fallback(route)
+                        .ifPresent(other ->
+                                findings.add(code.about(name, arg("url", tls.url(route)), arg("other", other.name()))));
             }
         });
         closeLoginHosts();

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
@@ -154,7 +156,8 @@ final class Upstreams {
                 || first.hosts().stream().allMatch(host -> allowsSubdomains(source, host))) {
             return terms;
         }
-        findings.add(first.definition(), RegistryProblem.HSTS_SUBDOMAINS_NOT_ALLOWED.of(source.handle()));
+        findings.add(
+                first.definition(), RegistryProblem.HSTS_SUBDOMAINS_NOT_ALLOWED.of(arg("source", source.handle())));
         return terms.withoutSubdomains();
     }
 
@@ -180,7 +183,7 @@ final class Upstreams {
                     findings.add(
                             member.definition(),
                             RegistryProblem.ENDPOINT_IS_LISTENER.of(
-                                    member.source().handle(), address.getPort()));
+                                    arg("source", member.source().handle()), arg("port", address.getPort())));
                 } else {
                     int weight = weight(member, address);
                     int scaled =
@@ -262,9 +265,11 @@ final class Upstreams {
             boolean seesLocalhost =
                     TunnelAddress.is(host) || (host.isLoopbackAddress() && source.tunnel() != TunnelMode.OFF);
             if (!port.udp() && seesLocalhost && !member.isChild()) {
-                findings.add(member.definition(), RegistryProblem.PORT_OPEN_TO_ALL.of(port, source.handle()));
+                findings.add(
+                        member.definition(),
+                        RegistryProblem.PORT_OPEN_TO_ALL.of(arg("port", port), arg("source", source.handle())));
             } else if (port.udp() && (AMPLIFIERS.contains(port.number()) || AMPLIFIERS.contains(endpoint.getPort()))) {
-                findings.add(member.definition(), RegistryProblem.UDP_PORT_MAY_AMPLIFY.of(port));
+                findings.add(member.definition(), RegistryProblem.UDP_PORT_MAY_AMPLIFY.of(arg("port", port)));
             }
         }
     }

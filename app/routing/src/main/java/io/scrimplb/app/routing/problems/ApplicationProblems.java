@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -126,7 +128,7 @@ final class ApplicationProblems {
             for (Judged one : failing) {
                 String label = one.endpoint().label();
                 found.add(RoutingProblem.APPLICATION_DEGRADED
-                        .about(name, label)
+                        .about(name, arg("endpoint", label))
                         .withCause(one.cause().orElseThrow())
                         .withKey(label)
                         .withEndpoint(one.endpoint().address())
@@ -153,8 +155,9 @@ final class ApplicationProblems {
                     .map(Judged::endpoint)
                     .filter(EndpointFindings::isOutOfService)
                     .findFirst()
-                    .ifPresent(one -> found.add(
-                            down(name, List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(name, one.label())))));
+                    .ifPresent(one -> found.add(down(
+                            name,
+                            List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(name, arg("endpoint", one.label()))))));
         }
         versions(application, found);
         return found;
@@ -173,18 +176,18 @@ final class ApplicationProblems {
     private static Problem withoutEndpoint(String name, Lost lost, Machines machines) {
         String machine = lost.machine();
         if (lost.invited() && !machines.absent().contains(machine)) {
-            return RoutingProblem.MACHINE_REVOKED.about(name, machine);
+            return RoutingProblem.MACHINE_REVOKED.about(name, arg("host", machine));
         }
         if (machine.isEmpty()) {
             return RoutingProblem.NO_ENDPOINT.about(name);
         }
         if (machines.present().contains(machine)) {
-            return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, machine);
+            return RoutingProblem.NO_ENDPOINT_ON_MACHINE.about(name, arg("host", machine));
         }
         if (!machines.absent().contains(machine)) {
-            return RoutingProblem.MACHINE_AWAY.about(name, machine);
+            return RoutingProblem.MACHINE_AWAY.about(name, arg("host", machine));
         }
-        return RoutingProblem.INVITED_MACHINE_AWAY.about(name, machine, machine);
+        return RoutingProblem.INVITED_MACHINE_AWAY.about(name, arg("host", machine), arg("member", machine));
     }
 
     private static void versions(ApplicationStatus application, List<Problem> to) {
@@ -195,8 +198,9 @@ final class ApplicationProblems {
                     || (version.role() == RolloutPlan.Role.ROLLED_BACK
                             && !application.rollout().plan().isBlocked())) {
                 Problem problem = standsIn
-                        ? RoutingProblem.VERSION_STANDING_IN.about(name, version.sentence())
-                        : RoutingProblem.VERSION_ROLLED_BACK.about(name, version.version(), version.sentence());
+                        ? RoutingProblem.VERSION_STANDING_IN.about(name, arg("description", version.sentence()))
+                        : RoutingProblem.VERSION_ROLLED_BACK.about(
+                                name, arg("version", version.version()), arg("description", version.sentence()));
                 to.add(problem.withKey(version.version().toString()));
             }
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
@@ -113,7 +115,7 @@ final class EndpointFindings {
         // Report a tunneled UDP endpoint as unreachable once its backend has left the cluster. UDP endpoints are not
         // probed, so nothing else would detect this.
         if (status.isUdp() && away && endpoint.isInTunnel()) {
-            silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, named.label());
+            silent = RoutingProblem.ENDPOINT_TUNNEL_GONE.about(application, arg("endpoint", named.label()));
         }
         // The application may both listen on the wrong address and be behind NAT. Report the NAT in that case, because
         // changing the listen address is not enough.
@@ -129,7 +131,7 @@ final class EndpointFindings {
         Problem cause = ofProxy.isEmpty() ? null : ofProxy.get(key(application, endpoint));
         if (cause == null) {
             cause = unfit
-                    ? RoutingProblem.ENDPOINT_NOT_READY.about(application, named.label())
+                    ? RoutingProblem.ENDPOINT_NOT_READY.about(application, arg("endpoint", named.label()))
                     : ofWatch.apply(status, endpoint).orElse(null);
         }
         if (cause == null) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.process.PortWatch;
@@ -182,7 +184,8 @@ public final class ProblemMonitor {
                         problem.is(RoutingProblem.SOCKET_CLOSED) || problem.is(RoutingProblem.SOCKET_UNUSABLE))
                 .filter(problem -> endpoint.label().equals("unix:" + problem.argument("socket")))
                 .findFirst()
-                .map(problem -> RoutingProblem.PORT_CLOSED.about(application.name(), endpoint.label()));
+                .map(problem ->
+                        RoutingProblem.PORT_CLOSED.about(application.name(), arg("endpoint", endpoint.label())));
     }
 
     /**
@@ -221,7 +224,7 @@ public final class ProblemMonitor {
     private static Problem blamingEngine(Problem problem, String machine) {
         return problem.state().equals(Problem.CLOSED)
                 ? problem.withCause(RoutingProblem.CONTAINER_MAY_RETURN.about(
-                        problem.subject().name(), machine))
+                        problem.subject().name(), arg("host", machine)))
                 : problem;
     }
 
@@ -282,8 +285,11 @@ public final class ProblemMonitor {
                 to.add(
                         backend
                                 ? RoutingProblem.BACKEND_NOT_RESPONDING.about(
-                                        name, member.host(), AddressText.of(member.address()))
-                                : RoutingProblem.BALANCER_NOT_RESPONDING.about(name, AddressText.of(member.address())));
+                                        name,
+                                        arg("host", member.host()),
+                                        arg("address", AddressText.of(member.address())))
+                                : RoutingProblem.BALANCER_NOT_RESPONDING.about(
+                                        name, arg("address", AddressText.of(member.address()))));
             }
             if (backend) {
                 boolean here = member.host().equals(ownMachine);
@@ -362,7 +368,7 @@ public final class ProblemMonitor {
                 .limit(MAX_PROBLEMS)
                 .collect(Collectors.toCollection(ArrayList::new));
         if (found.size() > kept.size()) {
-            kept.add(RoutingProblem.TOO_MANY_PROBLEMS.about("of problems", found.size() - kept.size()));
+            kept.add(RoutingProblem.TOO_MANY_PROBLEMS.about("of problems", arg("count", found.size() - kept.size())));
         }
         return kept;
     }

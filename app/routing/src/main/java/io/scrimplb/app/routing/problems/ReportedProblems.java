@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.problems;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.AnnouncementEvents;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.application.Announcement;
@@ -77,10 +79,13 @@ public final class ReportedProblems implements AnnouncementEvents {
     Problem toProblem(MemberStatus member, MemberProblems.Entry entry) {
         ProblemCode code = find(entry.code());
         Problem problem = code == null
-                ? RoutingProblem.BACKEND_REPORT_UNKNOWN.of(entry.code())
-                : code.of(code.definition().parameters().stream()
-                        .map(parameter -> entry.arguments().getOrDefault(parameter, "?"))
-                        .toArray());
+                ? RoutingProblem.BACKEND_REPORT_UNKNOWN.of(arg("code", entry.code()))
+                : code.of(arg(
+                        "code",
+                        code.definition().parameters().stream()
+                                .map(parameter ->
+                                        arg(parameter, entry.arguments().getOrDefault(parameter, "?")))
+                                .toArray(ProblemCode.Argument[]::new)));
         return problem.withSubject(new Subject(entry.kind(), entry.name()))
                 .withArgument(Problem.NAME, entry.name())
                 .withMachine(member.host())
@@ -136,7 +141,9 @@ public final class ReportedProblems implements AnnouncementEvents {
                         && !seen.isLoopbackAddress()
                         && seen.getAddress().length == own.getAddress().length)
                 .map(seen -> RoutingProblem.ENDPOINT_BEHIND_NAT.of(
-                        member.name(), own.getHostAddress(), seen.getHostAddress()));
+                        arg("endpoint", member.name()),
+                        arg("address", own.getHostAddress()),
+                        arg("source", seen.getHostAddress())));
     }
 
     @Override
@@ -174,7 +181,7 @@ public final class ReportedProblems implements AnnouncementEvents {
         return problem.state().isEmpty()
                 ? problem
                 : RoutingProblem.BACKEND_REPORTS_PROBLEM
-                        .of(problem.object())
+                        .of(arg("object", problem.object()))
                         .withSubject(problem.subject())
                         .withMachine(member.host())
                         .withCause(problem)
@@ -190,7 +197,7 @@ public final class ReportedProblems implements AnnouncementEvents {
             // This report goes beyond the sender's own machine, as in "blog is down". Show it as the sender's claim
             // rather than as a fact.
             problem = RoutingProblem.BACKEND_REPORTS_PROBLEM
-                    .of(reported.object())
+                    .of(arg("object", reported.object()))
                     .withSeverity(reported.severity())
                     .withCause(reported);
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
@@ -239,7 +241,8 @@ final class KnownMember {
         return isAbsent()
                 ? List.of()
                 : announcement().refusals().stream()
-                        .map(reason -> RegistryProblem.ANNOUNCEMENT_INVALID.about(nameOf(member()), reason))
+                        .map(reason ->
+                                RegistryProblem.ANNOUNCEMENT_INVALID.about(nameOf(member()), arg("reason", reason)))
                         .toList();
     }
 }

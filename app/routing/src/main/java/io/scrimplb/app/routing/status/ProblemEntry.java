@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.status;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.scrimplb.app.model.problem.Problem;
@@ -68,7 +70,7 @@ public record ProblemEntry(
     /** Converts this entry to a problem. The summary, message and hint are copied unchanged. */
     public Problem toProblem() {
         return new ProblemCode.Received(code, severity, subject.kind(), condition)
-                .about(subject.name(), summary, message, hint)
+                .about(subject.name(), arg("summary", summary), arg("message", message), arg("hint", hint))
                 .withSince(since);
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.traffic;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -179,8 +181,9 @@ public final class HighErrorRate {
                 application.endpoints().stream().filter(EndpointStatus::serves).count() > 1;
         RoutingProblem ofEndpoint =
                 others ? RoutingProblem.ERRORS_FROM_ENDPOINT : RoutingProblem.ERRORS_FROM_LAST_ENDPOINT;
-        Problem problem = blamed.map(
-                        endpoint -> ofEndpoint.about(name, endpoint.label()).withEndpoint(endpoint.address()))
+        Problem problem = blamed.map(endpoint -> ofEndpoint
+                        .about(name, arg("endpoint", endpoint.label()))
+                        .withEndpoint(endpoint.address()))
                 .or(() -> causes.entrySet().stream()
                         // Find the most frequent cause. Ignore maintenance and routine client mistakes, such as a
                         // missing password.
@@ -188,7 +191,7 @@ public final class HighErrorRate {
                                 && !cause.getKey().isByClient())
                         .max(Map.Entry.comparingByValue())
                         .map(cause -> codeOf(cause.getKey())
-                                .about(name, cause.getKey().label())))
+                                .about(name, arg("cause", cause.getKey().label()))))
                 .orElse(RoutingProblem.ERRORS_FROM_APPLICATION.about(name));
         return Optional.of(
                 problem.withSeverity(unwanted.share() < FAILING ? Problem.Severity.WARNING : Problem.Severity.ERROR));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.tunnel;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.admin.AdminServer;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
@@ -154,7 +156,7 @@ public final class OutboundTunnels implements AutoCloseable {
             agent.outage(address)
                     .filter(outage -> outage.since().isBefore(late))
                     .ifPresent(outage -> problems.add(RoutingProblem.TUNNEL_TO_BALANCER_DOWN
-                            .about(AddressText.of(address), outage.reason())
+                            .about(AddressText.of(address), arg("error", outage.reason()))
                             .withSince(outage.since())));
         }
         return problems;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.tunnel;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.AnnouncementEvents;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -268,8 +270,8 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
         for (TunnelledBackend backend : backends.values()) {
             backend.atOwnListener().stream()
                     .limit(1)
-                    .forEach(one ->
-                            problems.add(RoutingProblem.UDP_PORT_CONFLICT.about(one.name(), one.applicationPort())));
+                    .forEach(one -> problems.add(
+                            RoutingProblem.UDP_PORT_CONFLICT.about(one.name(), arg("port", one.applicationPort()))));
             Instant since = backend.downSince;
             if (since == null || backend.isDirect() || backend.isLeaving()) {
                 continue;
@@ -277,7 +279,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
             String name = backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_");
             if (backend.address.isEmpty()) {
                 problems.add(RoutingProblem.TUNNEL_LIMIT_REACHED
-                        .about(name, TunnelAddresses.MAX_BACKENDS)
+                        .about(name, arg("limit", TunnelAddresses.MAX_BACKENDS))
                         .withSince(since));
             } else if (since.plus(MISSING_AFTER).isBefore(now)) {
                 problems.add(RoutingProblem.TUNNEL_FROM_BACKEND_DOWN.about(name).withSince(since));

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.process;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -69,7 +70,8 @@ final class PortWatchTest {
             look();
 
             assertThat(EndpointProblems.cause("blog", "port", look(), address, true))
-                    .isEqualTo(RoutingProblem.WRONG_LISTEN_ADDRESS.about("blog", "port", "127.0.0.2", "127.0.0.1"));
+                    .isEqualTo(RoutingProblem.WRONG_LISTEN_ADDRESS.about(
+                            "blog", arg("endpoint", "port"), arg("address", "127.0.0.2"), arg("actual", "127.0.0.1")));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.config.load;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.file.FileStamp;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.PolledFile;
@@ -105,17 +107,18 @@ public final class ConfigurationWatch {
     private void publish() {
         List<Problem> all = new ArrayList<>();
         if (!errors.isEmpty()) {
-            all.add(CoreProblem.CONFIGURATION_INVALID.of(
-                    String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size())))));
+            all.add(CoreProblem.CONFIGURATION_INVALID.of(arg(
+                    "errors", String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size()))))));
         } else if (refused) {
             all.add(CoreProblem.CONFIGURATION_NOT_RELOADED.of());
         }
         skipped.stream()
                 .limit(MAX_ERRORS)
-                .forEach(error -> all.add(CoreProblem.CONFIGURATION_PARTLY_IGNORED.of(error)));
+                .forEach(error -> all.add(CoreProblem.CONFIGURATION_PARTLY_IGNORED.of(arg("error", error))));
         if (!needRestart.isEmpty()) {
             all.add(CoreProblem.RESTART_REQUIRED.of(
-                    String.join(", ", needRestart), role == Role.BACKEND ? "backend" : "load balancer"));
+                    arg("keys", String.join(", ", needRestart)),
+                    arg("role", role == Role.BACKEND ? "backend" : "load balancer")));
         }
         problems.set(all);
     }

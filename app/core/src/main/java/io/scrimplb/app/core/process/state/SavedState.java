@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.process.state;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
@@ -277,7 +279,8 @@ public final class SavedState {
             if (problems().isEmpty()) {
                 log.warn("{}; {}", why, consequence);
             }
-            problems.set(List.of(CoreProblem.STATE_NOT_SAVED.of(path(), error, consequence)));
+            problems.set(List.of(CoreProblem.STATE_NOT_SAVED.of(
+                    arg("file", path()), arg("error", error), arg("consequence", consequence))));
             return Optional.of(why);
         }
     }
@@ -299,7 +302,10 @@ public final class SavedState {
 
     private List<Problem> ownProblems() {
         return writing && worker.nanoTime() - writeStartNanos >= HUNG.toNanos()
-                ? List.of(CoreProblem.STATE_NOT_SAVED.of(path(), "the disk does not respond", consequence))
+                ? List.of(CoreProblem.STATE_NOT_SAVED.of(
+                        arg("file", path()),
+                        arg("error", "the disk does not respond"),
+                        arg("consequence", consequence)))
                 : problems.get();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.store.credentials;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.cluster.Enrollment;
 import io.scrimplb.app.core.feature.Feature;
@@ -83,8 +85,10 @@ public final class CredentialProblems implements Feature {
         String id = shortId(machine.credential().id());
         String host = Enrollment.printable(machine.name());
         return machine.expired()
-                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRED.about(id, host, machine.address(), end))
-                .orElse(CoreProblem.REVOKED_MACHINE_CONNECTING.about(id, host, machine.address()))
+                .map(end -> CoreProblem.JOIN_TOKEN_EXPIRED.about(
+                        id, arg("host", host), arg("address", machine.address()), arg("time", end)))
+                .orElse(CoreProblem.REVOKED_MACHINE_CONNECTING.about(
+                        id, arg("host", host), arg("address", machine.address())))
                 .withKey(String.valueOf(machine.address()));
     }
 
@@ -102,7 +106,7 @@ public final class CredentialProblems implements Feature {
                         && one.role().equals(IssuedCredential.BACKEND)
                         && one.joinedBy().equals("invitation"))
                 .map(member -> CoreProblem.BACKEND_GONE
-                        .about(member.name(), member.name())
+                        .about(member.name(), arg("member", member.name()))
                         .withSince(now))
                 .toList();
     }
@@ -121,7 +125,7 @@ public final class CredentialProblems implements Feature {
             Duration life = Duration.between(token.created(), end);
             if (life.compareTo(ClusterIdentity.NEAR_END) > 0 && now.isAfter(end.minus(life.dividedBy(NEAR_PART)))) {
                 found.add(CoreProblem.API_TOKEN_EXPIRING
-                        .about(shortId(token.id()), token.name(), end)
+                        .about(shortId(token.id()), arg("token", token.name()), arg("time", end))
                         .withSince(now));
             }
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -212,19 +214,21 @@ final class ForwardLogin implements Login {
         LocalReply last = failure;
         Problem fault;
         if (applicationMissing) {
-            fault = AccessProblem.LOGIN_APPLICATION_MISSING.of(upstream);
+            fault = AccessProblem.LOGIN_APPLICATION_MISSING.of(arg("service", upstream));
         } else if (addresses != null && addresses.isUnknown()) {
-            fault = AccessProblem.LOGIN_HOST_UNKNOWN.of(service.url().getHost());
+            fault = AccessProblem.LOGIN_HOST_UNKNOWN.of(
+                    arg("host", service.url().getHost()));
         } else if (last == null) {
             return List.of();
         } else if (last.cause() == ErrorCause.LOOP_DETECTED) {
             fault = AccessProblem.LOGIN_LOOP.of();
         } else if (last.cause() == ErrorCause.UPSTREAM_TLS && addresses != null) {
-            fault = AccessProblem.LOGIN_HANDSHAKE_FAILED.of(service.url().getRawAuthority());
+            fault = AccessProblem.LOGIN_HANDSHAKE_FAILED.of(
+                    arg("service", service.url().getRawAuthority()));
         } else {
             fault = AccessProblem.LOGIN_SERVICE_UNREACHABLE.of(
-                    addresses == null ? upstream : service.url().getRawAuthority(),
-                    Objects.requireNonNull(last.cause()).label());
+                    arg("service", addresses == null ? upstream : service.url().getRawAuthority()),
+                    arg("cause", Objects.requireNonNull(last.cause()).label()));
         }
         return List.of(fault);
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.access.auth.oidc.BrowserRequest;
 import io.scrimplb.app.access.auth.oidc.Discovery;
 import io.scrimplb.app.access.auth.oidc.LoginAttempt;
@@ -282,7 +284,7 @@ final class OidcLogin implements Login {
     public List<Problem> problems() {
         return sessions.keys() != null
                 ? provider.problems()
-                : List.of(AccessProblem.LOGIN_WITHOUT_KEY.of(SessionKeys.MIN_CLIENT_SECRET_CHARS));
+                : List.of(AccessProblem.LOGIN_WITHOUT_KEY.of(arg("length", SessionKeys.MIN_CLIENT_SECRET_CHARS)));
     }
 
     @Override

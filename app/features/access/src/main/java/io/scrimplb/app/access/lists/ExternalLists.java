@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.lists;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.core.config.file.FileStamp;
 import io.scrimplb.app.core.config.file.TimeLimitedReader;
@@ -213,7 +215,8 @@ public final class ExternalLists implements AutoCloseable {
         String limit = kind.maxLists + " " + kind.plural;
         overLimit.putIfAbsent(
                 application,
-                AccessProblem.LIST_LIMIT_REACHED.about(application, QuotedText.printable(name.entry()), limit));
+                AccessProblem.LIST_LIMIT_REACHED.about(
+                        application, arg("entry", QuotedText.printable(name.entry())), arg("limit", limit)));
         return false;
     }
 
@@ -560,7 +563,7 @@ public final class ExternalLists implements AutoCloseable {
         private void fail(String reason) {
             restoreIfPending();
             Problem next = (networks == null ? AccessProblem.LIST_UNAVAILABLE : AccessProblem.LIST_OUTDATED)
-                    .about(toString(), reason);
+                    .about(toString(), arg("reason", reason));
             if (!next.equals(problem)) {
                 warn(next.message());
             }

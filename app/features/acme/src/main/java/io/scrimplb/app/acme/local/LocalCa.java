@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.local;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.certificates.CertificateEntry;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
@@ -156,7 +158,7 @@ public final class LocalCa implements AutoCloseable {
         }
         List<Root> usable = roots.usable();
         if (usable.isEmpty()) {
-            problems = hadRoot ? List.of(LocalCaProblem.LOCAL_CA_UNREADABLE.of(rootPath)) : List.of();
+            problems = hadRoot ? List.of(LocalCaProblem.LOCAL_CA_UNREADABLE.of(arg("file", rootPath))) : List.of();
             return;
         }
         Set<String> hosts = new TreeSet<>(wanted);
@@ -168,10 +170,11 @@ public final class LocalCa implements AutoCloseable {
 
         List<Problem> found = new ArrayList<>();
         if (usable.size() > 1 && usable.get(1).state() == Root.State.PUBLISHED) {
-            found.add(LocalCaProblem.LOCAL_CA_CONFLICT.of(usable.get(1).fingerprint()));
+            found.add(LocalCaProblem.LOCAL_CA_CONFLICT.of(
+                    arg("fingerprint", usable.get(1).fingerprint())));
         }
         if (hosts.size() > MAX_HOSTS) {
-            found.add(LocalCaProblem.LOCAL_CA_TOO_MANY_HOSTS.of(MAX_HOSTS, hosts.size()));
+            found.add(LocalCaProblem.LOCAL_CA_TOO_MANY_HOSTS.of(arg("limit", MAX_HOSTS), arg("count", hosts.size())));
         }
         problems = List.copyOf(found);
     }
@@ -228,7 +231,8 @@ public final class LocalCa implements AutoCloseable {
         List<Root> usable = roots.usable();
         if (usable.isEmpty() && hadRoot && !replace) {
             return CompletableFuture.completedFuture(Reply.text(
-                    409, LocalCaProblem.LOCAL_CA_UNREADABLE.of(rootPath).details()));
+                    409,
+                    LocalCaProblem.LOCAL_CA_UNREADABLE.of(arg("file", rootPath)).details()));
         }
         Root active = replace || usable.isEmpty() ? Root.create(clock.instant()) : usable.get(0);
         List<Root> changes = new ArrayList<>(List.of(active.withState(Root.State.PUBLISHED)));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -255,13 +257,13 @@ public final class AcmeService implements Feature {
     private void updateProblems() {
         List<Problem> found = new ArrayList<>();
         state.certificates().diskProblem().ifPresent(found::add);
-        state.writeProblem().ifPresent(error -> found.add(AcmeProblem.ACME_STATE_NOT_SAVED.of(error)));
+        state.writeProblem().ifPresent(error -> found.add(AcmeProblem.ACME_STATE_NOT_SAVED.of(arg("error", error))));
         List<String> silent = state.members().nonParticipants(state.now());
         if (!silent.isEmpty()) {
             Map<String, String> names = peers.view().map(PeerView::displayNames).orElse(Map.of());
             List<String> machines =
                     silent.stream().map(id -> names.getOrDefault(id, id)).toList();
-            found.add(AcmeProblem.ACME_NOT_CONFIGURED_EVERYWHERE.of(String.join(", ", machines)));
+            found.add(AcmeProblem.ACME_NOT_CONFIGURED_EVERYWHERE.of(arg("members", String.join(", ", machines))));
         }
         problems.set(found);
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateEntry;
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateRegistry;
@@ -144,7 +146,9 @@ final class CertificatePublisher {
                 ? Optional.empty()
                 : Optional.of(AcmeProblem.ACME_ORDER_FAILED.about(
                         host,
-                        record.reason(),
-                        state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS)));
+                        arg("error", record.reason()),
+                        arg(
+                                "time",
+                                state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS))));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
@@ -205,7 +207,7 @@ final class CertificateStore {
     Optional<Problem> diskProblem() {
         return unsaved.entrySet().stream()
                 .findFirst()
-                .map(first ->
-                        AcmeProblem.ACME_CERTIFICATES_NOT_SAVED.of(unsaved.size(), first.getKey(), first.getValue()));
+                .map(first -> AcmeProblem.ACME_CERTIFICATES_NOT_SAVED.of(
+                        arg("count", unsaved.size()), arg("host", first.getKey()), arg("error", first.getValue())));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.acme.order;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IpLiteral;
@@ -114,7 +116,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
             if (why.isEmpty() && hosts.size() < MAX_HOSTS) {
                 hosts.add(host);
             } else if (refused.size() < MAX_HOSTS) {
-                refused.put(host, why.orElse(AcmeProblem.ACME_TOO_MANY_HOSTS.about(host, MAX_HOSTS)));
+                refused.put(host, why.orElse(AcmeProblem.ACME_TOO_MANY_HOSTS.about(host, arg("limit", MAX_HOSTS))));
             }
         }
         return new WantedCertificates(hosts, refused);
@@ -150,7 +152,7 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
                 base.endsWith(".home.arpa") || (last.equals("local") && host.indexOf('.') < host.lastIndexOf('.'));
         boolean reserved = NEVER.contains(last) && !privateZone;
         if (reserved || (!privateAuthority && CertificateNames.isLocal(base))) {
-            return Optional.of(AcmeProblem.ACME_HOST_PRIVATE.about(host, last));
+            return Optional.of(AcmeProblem.ACME_HOST_PRIVATE.about(host, arg("suffix", last)));
         }
         if (wildcard && !dns) {
             return Optional.of(AcmeProblem.ACME_WILDCARD_NEEDS_DNS.about(host));

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.BackendConfig;
 import io.scrimplb.app.core.config.application.AddedDirs;
@@ -66,7 +68,8 @@ final class ApplicationFiles implements ApplicationSource {
         } catch (IOException e) {
             if (source.isPresent() && !source.get().directory().files().isEmpty()) {
                 to.accept(new Contents(
-                        List.of(), List.of(AgentProblem.ADDED_APPLICATIONS_UNREADABLE.of(IoErrorText.text(e)))));
+                        List.of(),
+                        List.of(AgentProblem.ADDED_APPLICATIONS_UNREADABLE.of(arg("error", IoErrorText.text(e))))));
                 // Retry, because the state directory may still be locked by a previous process that is about to exit.
                 worker.after(RETRY, () -> start(to));
             }
@@ -111,8 +114,8 @@ final class ApplicationFiles implements ApplicationSource {
                     move(file.withMissingDirsAllowed(), target);
                 }
             } catch (IOException e) {
-                problems.add(
-                        AgentProblem.APPLICATION_FILE_LEFT_BEHIND.of(file.path(), target.path(), IoErrorText.text(e)));
+                problems.add(AgentProblem.APPLICATION_FILE_LEFT_BEHIND.of(
+                        arg("file", file.path()), arg("directory", target.path()), arg("error", IoErrorText.text(e))));
             }
         }
         if (problems.isEmpty()) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.core.config.application.ApplicationDirectoryWatcher;
@@ -132,17 +134,17 @@ final class DirectoryApplications implements ApplicationSource {
             List<String> outdated = last.outdated().getOrDefault(file, List.of());
             for (String application :
                     outdated.isEmpty() ? List.of("") : outdated.subList(0, Math.min(MAX_OUTDATED, outdated.size()))) {
-                problems.add(AgentProblem.APPLICATION_FILE_INVALID.about(application, errors));
+                problems.add(AgentProblem.APPLICATION_FILE_INVALID.about(application, arg("errors", errors)));
             }
         });
         vanished.forEach((name, one) -> {
             applications.addAll(one.endpoints);
             if (one.waited) {
-                problems.add(AgentProblem.APPLICATION_FILE_MISSING.of(name));
+                problems.add(AgentProblem.APPLICATION_FILE_MISSING.of(arg("application", name)));
             }
         });
         for (String warning : last.warnings()) {
-            problems.add(AgentProblem.APPLICATION_FILE_WARNING.of(warning));
+            problems.add(AgentProblem.APPLICATION_FILE_WARNING.of(arg("warning", warning)));
         }
         consumer.accept(new Contents(applications, problems));
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
@@ -263,8 +265,10 @@ final class OfferedApplications {
                 // The definition points at an internal port that serves another application. Reject it, or clients
                 // could reach that application without passing its filters.
                 skipped.add(one);
-                found.add(
-                        ofSource(source, AgentProblem.APPLICATION_PORT_RESERVED.of(one.name(), one.applicationPort())));
+                found.add(ofSource(
+                        source,
+                        AgentProblem.APPLICATION_PORT_RESERVED.of(
+                                arg("application", one.name()), arg("port", one.applicationPort()))));
             } else {
                 Application application =
                         served(one).map(ports::get).map(one::withPort).orElse(one);
@@ -320,11 +324,11 @@ final class OfferedApplications {
         if (hosts.isUnknown(target)) {
             AgentProblem code =
                     address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : AgentProblem.APPLICATION_HOST_UNKNOWN;
-            problem.accept(code.of(host, application.name()));
+            problem.accept(code.of(arg("host", host), arg("application", application.name())));
         }
         Optional<Problem> reserved = address.flatMap(LocalUpstream::addressRefusal);
-        reserved.ifPresent(
-                why -> problem.accept(AgentProblem.APPLICATION_ADDRESS_RESERVED.of(application.name(), why.message())));
+        reserved.ifPresent(why -> problem.accept(AgentProblem.APPLICATION_ADDRESS_RESERVED.of(
+                arg("application", application.name()), arg("reason", why.message()))));
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))
                 : application.at(

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
@@ -131,7 +133,9 @@ record ContainerLabels(
         }
         String shownName = QuotedText.printable(container.name());
         List<Problem> problems = new ArrayList<>();
-        foreign.refusals().forEach(why -> problems.add(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(shownName, why)));
+        foreign.refusals()
+                .forEach(why -> problems.add(
+                        AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(arg("container", shownName), arg("reason", why))));
         boolean fromTraefik = translated && !virtualHost;
         if (fromTraefik) {
             problems.addAll(0, traefikLabels.unmapped());
@@ -140,13 +144,15 @@ record ContainerLabels(
                 .restriction(config, shared)
                 .filter(label -> !fromTraefik || overrides(own, traefik))
                 .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
-        lost.ifPresent(label ->
-                problems.add(AgentProblem.CONTAINER_PROTECTION_IGNORED.of(shownName, QuotedText.printable(label))));
+        lost.ifPresent(label -> problems.add(AgentProblem.CONTAINER_PROTECTION_IGNORED.of(
+                arg("container", shownName), arg("label", QuotedText.printable(label)))));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
-            problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(SettingProblem.VALUE_INVALID.at(
-                    new ValueOrigin.Container(container.name()),
-                    PREFIX + "enable",
-                    "must be true or false, not " + QuotedText.quote(enable))));
+            problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(arg(
+                    "error",
+                    SettingProblem.VALUE_INVALID.at(
+                            new ValueOrigin.Container(container.name()),
+                            PREFIX + "enable",
+                            "must be true or false, not " + QuotedText.quote(enable)))));
         }
         Map<String, Map<String, String>> wanted = translated ? foreign.applications() : Map.of("", Map.of());
         List<Labelled> applications = new ArrayList<>();
@@ -164,7 +170,9 @@ record ContainerLabels(
             try {
                 applications.add(application(container, labels));
             } catch (ConfigException bad) {
-                bad.problems().forEach(problem -> problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(problem)));
+                bad.problems()
+                        .forEach(problem ->
+                                problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(arg("error", problem))));
             }
             ApplicationLabels.placeholder(container.name(), labels).ifPresent(closed::add);
         });

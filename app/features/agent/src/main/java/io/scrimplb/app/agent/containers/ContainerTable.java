@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
@@ -241,7 +243,7 @@ final class ContainerTable {
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
                 .map(reason -> entry.labels.refused(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        QuotedText.printable(entry.container.name()), reason)))
+                        arg("container", QuotedText.printable(entry.container.name())), arg("reason", reason))))
                 .orElse(entry.labels);
     }
 
@@ -252,8 +254,8 @@ final class ContainerTable {
             return labels;
         }
         String routes = labels.applications().stream().map(Labelled::exposure).collect(Collectors.joining(" and "));
-        return labels.refused(
-                AgentProblem.CONTAINER_UNCONFIRMED.of(QuotedText.printable(entry.container.name()), routes));
+        return labels.refused(AgentProblem.CONTAINER_UNCONFIRMED.of(
+                arg("container", QuotedText.printable(entry.container.name())), arg("routes", routes)));
     }
 
     private boolean isUnconfirmed(Entry entry) {
@@ -489,7 +491,8 @@ final class ContainerTable {
         }
         return newest == null
                 ? Optional.empty()
-                : Optional.of(AgentProblem.CONTAINER_STOPPED.of(QuotedText.printable(newest.container.name()), name));
+                : Optional.of(AgentProblem.CONTAINER_STOPPED.of(
+                        arg("container", QuotedText.printable(newest.container.name())), arg("application", name)));
     }
 
     private static Optional<Problem> trouble(Entry entry, String name, Application definition, Instant now) {
@@ -502,17 +505,22 @@ final class ContainerTable {
         if (state == State.UNHEALTHY || (state == State.STARTING && late)) {
             AgentProblem code =
                     state == State.UNHEALTHY ? AgentProblem.CONTAINER_UNHEALTHY : AgentProblem.CONTAINER_STILL_STARTING;
-            return Optional.of(code.of(container, name));
+            return Optional.of(code.of(arg("container", container), arg("application", name)));
         }
         if (tried != null && tried.isEmpty()) {
-            return Optional.of(AgentProblem.CONTAINER_UNREACHABLE.of(container, name, port + (tcp ? "" : "/udp")));
+            return Optional.of(AgentProblem.CONTAINER_UNREACHABLE.of(
+                    arg("container", container), arg("application", name), arg("port", port + (tcp ? "" : "/udp"))));
         }
         return tried == null || now.isBefore(entry.since.plus(SILENT))
                 ? Optional.empty()
                 : Optional.of(AgentProblem.CONTAINER_PORT_CLOSED.of(
-                        container,
-                        name,
-                        tried.stream().map(way -> AddressText.of(way.address())).collect(Collectors.joining(" or ")),
-                        port));
+                        arg("container", container),
+                        arg("application", name),
+                        arg(
+                                "addresses",
+                                tried.stream()
+                                        .map(way -> AddressText.of(way.address()))
+                                        .collect(Collectors.joining(" or "))),
+                        arg("port", port)));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
@@ -224,7 +226,7 @@ public final class ContainerWatcher implements AutoCloseable {
             usesUnixSocket = socket instanceof UnixDomainSocketAddress;
             engine.use(socket);
         } catch (IOException e) {
-            lost(AgentProblem.ENGINE_NOT_FOUND.of(String.valueOf(e.getMessage())));
+            lost(AgentProblem.ENGINE_NOT_FOUND.of(arg("error", String.valueOf(e.getMessage()))));
             return;
         }
         subscription = engine.follow(new EngineClient.Events() {
@@ -245,8 +247,9 @@ public final class ContainerWatcher implements AutoCloseable {
         String reason = failure == null ? "it has stopped" : reason(failure);
         String socket = QuotedText.printable(place);
         return usesUnixSocket && isDenied(failure)
-                ? AgentProblem.ENGINE_ACCESS_DENIED.of(socket, reason, System.getProperty("user.name"))
-                : AgentProblem.ENGINE_UNREACHABLE.of(socket, reason);
+                ? AgentProblem.ENGINE_ACCESS_DENIED.of(
+                        arg("socket", socket), arg("error", reason), arg("user", System.getProperty("user.name")))
+                : AgentProblem.ENGINE_UNREACHABLE.of(arg("socket", socket), arg("error", reason));
     }
 
     /** The JDK reports a denied connection as a {@link BindException}, whose message may be translated. */
@@ -419,7 +422,8 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         ContainerTable.Result result = surveyed ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
         List<Problem> problems = new ArrayList<>(outage.stream().toList());
-        undescribed.forEach((id, why) -> problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(id, why)));
+        undescribed.forEach((id, why) ->
+                problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
         problems.addAll(result.problems());
         byApplication = result.containers();
         unconfirmedRoutes = surveyed ? table.confirmationLines() : List.of();

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
@@ -50,7 +52,7 @@ final class InheritedLabels {
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(AgentProblem.IMAGE_NOT_INSPECTED.of(
-                            name, image.failure().get()));
+                            arg("container", name), arg("error", image.failure().get())));
         }
         Container own = own(container, image);
         if (own.equals(container)) {
@@ -64,12 +66,12 @@ final class InheritedLabels {
             // label" error is confusing when the user can see the label on the container.
             return all.isEmpty() || (!read.isEmpty() && read.problems().equals(all.problems()))
                     ? read
-                    : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(name));
+                    : read.refused(AgentProblem.IMAGE_LABELS_IGNORED.of(arg("container", name)));
         }
         ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), config, shared);
         return inherited.problems().isEmpty() && protection(read).containsAll(protection(inherited))
                 ? read
-                : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(name));
+                : read.refused(AgentProblem.IMAGE_PROTECTION_IGNORED.of(arg("container", name)));
     }
 
     /** Returns a copy of {@code container} with only the labels and variables that are known to be its own. */

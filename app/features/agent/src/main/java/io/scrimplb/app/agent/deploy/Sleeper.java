@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.deploy;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SleepConfig;
@@ -174,8 +176,8 @@ final class Sleeper {
     /** Returns the service's last failure to start or stop, as a problem reported for the given application. */
     Optional<Problem> problem(String application) {
         return startFailure
-                .map(error -> AgentProblem.WAKE_FAILED.about(application, error))
-                .or(() -> stopFailure.map(error -> AgentProblem.SLEEP_FAILED.about(application, error)));
+                .map(error -> AgentProblem.WAKE_FAILED.about(application, arg("error", error)))
+                .or(() -> stopFailure.map(error -> AgentProblem.SLEEP_FAILED.about(application, arg("error", error))));
     }
 
     void step(long nowNanos) {

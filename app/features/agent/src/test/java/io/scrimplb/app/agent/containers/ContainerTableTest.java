@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
@@ -226,7 +227,8 @@ final class ContainerTableTest {
 
         after(ContainerTable.SILENT);
         assertThat(table.result(now, connected).problems())
-                .containsExactly(AgentProblem.CONTAINER_STOPPED.of("shop", "shop"));
+                .containsExactly(
+                        AgentProblem.CONTAINER_STOPPED.of(arg("container", "shop"), arg("application", "shop")));
     }
 
     @Test

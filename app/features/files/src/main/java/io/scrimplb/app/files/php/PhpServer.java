@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.php;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFactory;
@@ -134,7 +136,7 @@ public final class PhpServer {
     }
 
     void uploadFailed(IOException cause) {
-        ofUploads.set(FilesProblem.TEMPORARY_SPACE_EXHAUSTED.of(String.valueOf(cause.getMessage())));
+        ofUploads.set(FilesProblem.TEMPORARY_SPACE_EXHAUSTED.of(arg("error", String.valueOf(cause.getMessage()))));
     }
 
     /**
@@ -226,7 +228,7 @@ public final class PhpServer {
         boolean timedOut = cause instanceof ConnectTimeoutException || cause instanceof SocketTimeoutException;
         boolean busy = address instanceof UnixDomainSocketAddress && ConnectFailures.isBacklogFull(cause);
         stopped = !busy && !timedOut;
-        ofConnection.set(FilesProblem.PHP_UNREACHABLE.of(shown, IoErrorText.text(cause)));
+        ofConnection.set(FilesProblem.PHP_UNREACHABLE.of(arg("address", shown), arg("error", IoErrorText.text(cause))));
     }
 
     private void reached() {

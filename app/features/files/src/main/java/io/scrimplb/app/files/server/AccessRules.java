@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.files.server.DocumentRoot.Place;
@@ -127,7 +129,8 @@ final class AccessRules {
                 file.problem(each).ifPresent(problem -> unsupported.put(each, problem));
                 access = access.with(file.access(), requestPath(each));
             } catch (IOException e) {
-                root.report(FilesProblem.HTACCESS_UNREADABLE.of(PathText.printable(each), IoErrorText.text(e)));
+                root.report(FilesProblem.HTACCESS_UNREADABLE.of(
+                        arg("directory", PathText.printable(each)), arg("error", IoErrorText.text(e))));
                 access = Htaccess.BROKEN;
             }
             if (remembered.size() < MAX_REMEMBERED) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.file.ContainedFile;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
@@ -236,7 +238,8 @@ final class DocumentRoot {
         for (Place place : trace(path)) {
             Path target = place.file().toRealPath();
             if (treeOf(target).isEmpty()) {
-                report(FilesProblem.LINK_NOT_FOLLOWED.of(PathText.printable(place.file()), PathText.printable(target)));
+                report(FilesProblem.LINK_NOT_FOLLOWED.of(
+                        arg("link", PathText.printable(place.file())), arg("target", PathText.printable(target))));
                 return;
             }
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.php.PhpScript;
@@ -276,7 +278,8 @@ final class FileRequest {
     private void report(IOException cause) {
         if (!(cause instanceof DiskQueue.UnavailableException || cause instanceof EOFException)) {
             site.diskProblem()
-                    .set(FilesProblem.FILE_UNREADABLE.of(site.settings().dir(), IoErrorText.text(cause)));
+                    .set(FilesProblem.FILE_UNREADABLE.of(
+                            arg("directory", site.settings().dir()), arg("error", IoErrorText.text(cause))));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.model.application.LocalTarget;
@@ -56,13 +58,15 @@ final class FileServer implements DirectoryServer {
                     && root.findFile(RequestPath.bytesOf(settings.fallback().get()))
                             .isEmpty()) {
                 return Optional.of(FilesProblem.FALLBACK_FILE_MISSING.of(
-                        settings.fallback().get(), settings.label()));
+                        arg("file", settings.fallback().get()), arg("directory", settings.label())));
             }
         } catch (IOException e) {
             String error = IoErrorText.text(e);
             return Optional.of(HiddenHomes.problem(settings.dir(), error)
                     .orElse(FilesProblem.DIRECTORY_UNREADABLE.of(
-                            settings.label(), error, System.getProperty("user.name"))));
+                            arg("directory", settings.label()),
+                            arg("error", error),
+                            arg("user", System.getProperty("user.name")))));
         }
         return site.php().flatMap(PhpServer::check);
     }
@@ -81,7 +85,8 @@ final class FileServer implements DirectoryServer {
     @Override
     public Optional<Problem> problem() {
         if (site.disk().isStalled()) {
-            stall.set(FilesProblem.DISK_NOT_RESPONDING.of(site.settings().dir()));
+            stall.set(FilesProblem.DISK_NOT_RESPONDING.of(
+                    arg("directory", site.settings().dir())));
             return stall.get();
         }
         stall.clear();

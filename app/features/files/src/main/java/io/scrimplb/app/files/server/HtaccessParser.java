@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.Htaccess.Check;
 import io.scrimplb.app.files.server.Htaccess.Paths;
@@ -64,7 +66,8 @@ final class HtaccessParser {
             }
             String numbers = unsupportedLines.stream().map(String::valueOf).collect(Collectors.joining(", "));
             return Optional.of(FilesProblem.HTACCESS_RULES_UNSUPPORTED.of(
-                    PathText.printable(directory), (unsupportedLines.size() == 1 ? "line " : "lines ") + numbers));
+                    arg("directory", PathText.printable(directory)),
+                    arg("lines", (unsupportedLines.size() == 1 ? "line " : "lines ") + numbers)));
         }
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
@@ -232,7 +234,7 @@ final class Resolver {
             return access.forbidsScript(file) ? FORBIDDEN : new Script(file, pathInfo);
         }
         if (settings.php().isEmpty() && file.name().endsWith(SCRIPT)) {
-            root.report(FilesProblem.PHP_NOT_CONFIGURED.of(settings.label()));
+            root.report(FilesProblem.PHP_NOT_CONFIGURED.of(arg("directory", settings.label())));
         }
         // Make browsers revalidate the HTML of a single-page application. A stale page would refer to scripts from an
         // old release.

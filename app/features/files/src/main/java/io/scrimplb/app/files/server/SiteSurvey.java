@@ -1,5 +1,7 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.server.DocumentRoot.Entry;
 import io.scrimplb.app.model.application.LocalTarget;
@@ -65,7 +67,7 @@ final class SiteSurvey {
             }
         }
         if (survey.incomplete || !survey.pending.isEmpty()) {
-            survey.findings.add(FilesProblem.HTACCESS_SEARCH_INCOMPLETE.of(settings.label()));
+            survey.findings.add(FilesProblem.HTACCESS_SEARCH_INCOMPLETE.of(arg("directory", settings.label())));
         }
         return List.copyOf(survey.findings);
     }

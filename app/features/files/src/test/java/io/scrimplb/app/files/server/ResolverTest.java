@@ -1,5 +1,6 @@
 package io.scrimplb.app.files.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -409,12 +410,12 @@ final class ResolverTest {
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
         RefusalLog log = new RefusalLog(now::get, lines::add);
         for (int i = 0; i < 1000; i++) {
-            log.accept(FilesProblem.LINK_NOT_FOLLOWED.of("/link" + i / 30, "/target"));
+            log.accept(FilesProblem.LINK_NOT_FOLLOWED.of(arg("link", "/link" + i / 30), arg("target", "/target")));
         }
         assertThat(lines).hasSize(RefusalLog.MAX_LINES_PER_PERIOD).doesNotHaveDuplicates();
 
         now.set(Instant.EPOCH.plus(RefusalLog.PERIOD));
-        log.accept(FilesProblem.LINK_NOT_FOLLOWED.of("/link0", "/target"));
+        log.accept(FilesProblem.LINK_NOT_FOLLOWED.of(arg("link", "/link0"), arg("target", "/target")));
         assertThat(lines).hasSize(RefusalLog.MAX_LINES_PER_PERIOD + 1);
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.metrics.Metrics;
@@ -195,8 +197,12 @@ public final class DnsService implements AutoCloseable {
 
     private void checkForSharedPort() {
         if (server != null) {
-            sharedPort.set(server.otherListener().map(FleetProblem.DNS_PORT_SHARED::of).stream()
-                    .toList());
+            sharedPort.set(
+                    server
+                            .otherListener()
+                            .map(program -> FleetProblem.DNS_PORT_SHARED.of(arg("program", program)))
+                            .stream()
+                            .toList());
         }
     }
 
@@ -339,7 +345,7 @@ public final class DnsService implements AutoCloseable {
         live.fault().ifPresent(problems::add);
         for (String region : regions) {
             if (live.anyLive() && !live.answersByRegion().containsKey(region)) {
-                problems.add(FleetProblem.DNS_REGION_NOT_SERVED.of(region));
+                problems.add(FleetProblem.DNS_REGION_NOT_SERVED.of(arg("region", region)));
             }
         }
         return problems;
@@ -359,7 +365,7 @@ public final class DnsService implements AutoCloseable {
             notBound.set(List.of());
         } catch (IOException e) {
             if (notBound.get().isEmpty()) {
-                Problem problem = FleetProblem.DNS_PORT_NOT_BOUND.of(String.valueOf(e.getMessage()));
+                Problem problem = FleetProblem.DNS_PORT_NOT_BOUND.of(arg("error", String.valueOf(e.getMessage())));
                 log.warn("{}", problem.details());
                 notBound.set(List.of(problem));
             }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
@@ -166,7 +168,7 @@ final class LiveBalancers {
                                         other.getClass() == address.getClass() && !PrivateAddresses.isPrivate(other)))
                 .map(InetAddress::getHostAddress)
                 .min(Comparator.naturalOrder())
-                .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(address));
+                .map(address -> FleetProblem.DNS_PRIVATE_ADDRESS.of(arg("address", address)));
     }
 
     /** Returns whether any load balancer other than the given one is available to clients. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.dnsprovider.CommandStore;
 import io.scrimplb.app.core.dnsprovider.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.ProviderStore;
@@ -117,7 +119,8 @@ public final class RecordUpdater {
         } catch (IOException | RuntimeException e) {
             written = Set.of();
             attempts++;
-            Problem failure = FleetProblem.DNS_UPDATE_FAILED.of(config.name(), IoErrorText.text(e));
+            Problem failure =
+                    FleetProblem.DNS_UPDATE_FAILED.of(arg("domain", config.name()), arg("error", IoErrorText.text(e)));
             if (problem().isEmpty()) {
                 log.warn("{}", failure.sentence());
             }

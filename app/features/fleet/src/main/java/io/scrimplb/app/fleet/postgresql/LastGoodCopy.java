@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -140,7 +142,8 @@ final class LastGoodCopy {
             written = Optional.of(mirror);
             problem = Optional.empty();
         } catch (IOException e) {
-            problem = Optional.of(FleetProblem.DATABASE_COPY_NOT_SAVED.of(file(), IoErrorText.text(e)));
+            problem = Optional.of(
+                    FleetProblem.DATABASE_COPY_NOT_SAVED.of(arg("file", file()), arg("error", IoErrorText.text(e))));
         }
     }
 

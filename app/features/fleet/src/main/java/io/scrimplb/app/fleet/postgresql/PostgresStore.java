@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.postgresql;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
@@ -212,9 +214,11 @@ public final class PostgresStore implements ConfigStore {
         }
         List<String> all = mirror.refusals();
         List<Problem> shown = new ArrayList<>();
-        all.stream().limit(MAX_REFUSALS).forEach(error -> shown.add(FleetProblem.DATABASE_DOCUMENT_INVALID.of(error)));
+        all.stream()
+                .limit(MAX_REFUSALS)
+                .forEach(error -> shown.add(FleetProblem.DATABASE_DOCUMENT_INVALID.of(arg("error", error))));
         if (all.size() > MAX_REFUSALS) {
-            shown.add(FleetProblem.DATABASE_MORE_DOCUMENTS_INVALID.of(all.size() - MAX_REFUSALS));
+            shown.add(FleetProblem.DATABASE_MORE_DOCUMENTS_INVALID.of(arg("count", all.size() - MAX_REFUSALS)));
         }
         shown.stream()
                 .filter(problem -> !refusals.contains(problem))
@@ -257,12 +261,12 @@ public final class PostgresStore implements ConfigStore {
 
     private Problem explain(Way fallback, String failure) {
         return switch (fallback) {
-            case PULL -> FleetProblem.DATABASE_NOTIFICATIONS_LOST.of(pullInterval.toSeconds());
+            case PULL -> FleetProblem.DATABASE_NOTIFICATIONS_LOST.of(arg("seconds", pullInterval.toSeconds()));
 
             default ->
                 hasCopy()
-                        ? FleetProblem.DATABASE_DOWN.of(failure)
-                        : FleetProblem.DATABASE_DOWN_WITHOUT_COPY.of(failure);
+                        ? FleetProblem.DATABASE_DOWN.of(arg("error", failure))
+                        : FleetProblem.DATABASE_DOWN_WITHOUT_COPY.of(arg("error", failure));
         };
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.tree;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
@@ -134,17 +136,19 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
             Optional<Routes> routes = routes(application, problems);
             ApplicationOptions.Content content = content(application, programs.get(application.name()));
             if (application.versions().size() > Branch.MAX_VERSIONS) {
-                problems.add(FleetProblem.BRANCH_TOO_MANY_VERSIONS.of(application.name(), Branch.MAX_VERSIONS));
+                problems.add(FleetProblem.BRANCH_TOO_MANY_VERSIONS.of(
+                        arg("application", application.name()), arg("limit", Branch.MAX_VERSIONS)));
             }
             if (needsClientCertificate(application)) {
-                problems.add(FleetProblem.BRANCH_CLIENT_CA.of(application.name()));
+                problems.add(FleetProblem.BRANCH_CLIENT_CA.of(arg("application", application.name())));
             }
             int before = applications.size();
             for (ExportedUpstream.Version version :
                     application.versions().stream().limit(Branch.MAX_VERSIONS).toList()) {
                 Integer port = ports.get(new ParentPorts.Key(application.name(), version.text()));
                 if (port == null) {
-                    problems.add(FleetProblem.PARENT_PORTS_EXHAUSTED.of(application.name(), ParentPorts.MAX_PORTS));
+                    problems.add(FleetProblem.PARENT_PORTS_EXHAUSTED.of(
+                            arg("application", application.name()), arg("limit", ParentPorts.MAX_PORTS)));
                 } else if (routes.isPresent()) {
                     branch(application, version, path, unfit)
                             .ifPresent(branch -> applications.add(
@@ -320,7 +324,7 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
                         group.getValue().contains(Claims.ANY_DOMAIN) ? List.of() : group.getValue(),
                         List.copyOf(group.getKey())));
         if (byPaths.size() > 1) {
-            problems.add(FleetProblem.BRANCH_PATHS_DIFFER.of(application.name()));
+            problems.add(FleetProblem.BRANCH_PATHS_DIFFER.of(arg("application", application.name())));
         }
         return largest;
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.tree;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.cluster.ClusterProblems;
 import io.scrimplb.app.core.cluster.RefusalReports;
 import io.scrimplb.app.core.process.Problems;
@@ -76,7 +78,7 @@ final class ParentProblems {
         all.addAll(fromCluster.recent(Instant.now()));
         refusals.problems()
                 .forEach(refused -> all.add(FleetProblem.PARENT_REFUSES
-                        .of(refused.subject().name())
+                        .of(arg("parent", refused.subject().name()))
                         .withCause(refused)
                         .withSince(refused.since())));
         return all;

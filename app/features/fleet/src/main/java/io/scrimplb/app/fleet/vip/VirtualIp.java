@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.vip;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
@@ -231,9 +233,9 @@ public final class VirtualIp implements Feature {
     private void report(boolean link) {
         List<Problem> found = List.of();
         if (!link) {
-            found = List.of(FleetProblem.VIRTUAL_IP_LINK_DOWN.of(name, device));
+            found = List.of(FleetProblem.VIRTUAL_IP_LINK_DOWN.of(arg("address", name), arg("device", device)));
         } else if (probe != null && probe.keepsBeingAnswered()) {
-            found = List.of(FleetProblem.VIRTUAL_IP_IN_USE.of(name, device));
+            found = List.of(FleetProblem.VIRTUAL_IP_IN_USE.of(arg("address", name), arg("device", device)));
         }
         obstacles.set(found).begun().forEach(problem -> log.warn("{}", problem.details()));
     }
@@ -331,7 +333,8 @@ public final class VirtualIp implements Feature {
             backingOff = true;
         }
         if (problems.recent(Instant.now()).isEmpty()) {
-            Problem problem = FleetProblem.VIRTUAL_IP_NOT_TAKEN.of(name, IoErrorText.text(fault));
+            Problem problem =
+                    FleetProblem.VIRTUAL_IP_NOT_TAKEN.of(arg("address", name), arg("error", IoErrorText.text(fault)));
             log.warn("{}", problem.message());
             problems.report(problem);
         }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
 import static io.scrimplb.app.fleet.dns.DnsQueryHandlerTest.ip;
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -176,7 +177,8 @@ class LiveBalancersTest {
                         Map.of(),
                         Optional.empty()));
         after(1);
-        assertThat(live.fault().orElseThrow()).isEqualTo(FleetProblem.DNS_PRIVATE_ADDRESS.of("10.0.0.1"));
+        assertThat(live.fault().orElseThrow())
+                .isEqualTo(FleetProblem.DNS_PRIVATE_ADDRESS.of(arg("address", "10.0.0.1")));
 
         heartbeats.put(B, unready());
         heartbeats.put(C, unready());

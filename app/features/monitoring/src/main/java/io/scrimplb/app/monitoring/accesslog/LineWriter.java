@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.io.IoErrorText;
@@ -114,7 +116,8 @@ final class LineWriter {
     private void fails(IOException cause) {
         close();
         retryAt = nanoTime.getAsLong() + RETRY.toNanos();
-        problems.set(List.of(MonitoringProblem.ACCESS_LOG_NOT_WRITTEN.of(target.name(), IoErrorText.text(cause))));
+        problems.set(List.of(MonitoringProblem.ACCESS_LOG_NOT_WRITTEN.of(
+                arg("file", target.name()), arg("error", IoErrorText.text(cause)))));
         if (!failed) {
             failed = true;
             log.warn(

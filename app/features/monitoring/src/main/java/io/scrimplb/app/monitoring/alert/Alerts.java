@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
@@ -89,7 +91,10 @@ public final class Alerts implements AutoCloseable {
         TrackedProblem tracked() {
             var received = new ProblemCode.Received(code, severity, subject.kind(), "");
             return new TrackedProblem(
-                    kind, id, received.about(subject.name(), summary, "", "").withReporter(reporter));
+                    kind,
+                    id,
+                    received.about(subject.name(), arg("summary", summary), arg("message", ""), arg("hint", ""))
+                            .withReporter(reporter));
         }
     }
 

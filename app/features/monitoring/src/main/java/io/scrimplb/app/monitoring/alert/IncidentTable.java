@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
@@ -116,7 +118,7 @@ final class IncidentTable {
                 IncidentKind.PROBLEM,
                 group.toString(),
                 MonitoringProblem.TOO_MANY_ALERTS
-                        .of(group)
+                        .of(arg("group", group))
                         .withSubject(group)
                         .withSeverity(tracked.problem().severity()));
         incidents.computeIfAbsent(others.key(), key -> new Incident(others, now, QUOTA_PERIOD)).lastSeen = now;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -60,9 +62,9 @@ record TrackedProblem(IncidentKind kind, String subject, Problem problem) {
                         first.code().id(), first.severity(), first.subject().kind(), first.state())
                 .about(
                         first.subject().name(),
-                        first.summary(),
-                        join(group, Problem::message),
-                        join(group, Problem::hint))
+                        arg("summary", first.summary()),
+                        arg("message", join(group, Problem::message)),
+                        arg("hint", join(group, Problem::hint)))
                 .withKey(first.key())
                 .withReporter(first.reporter());
     }

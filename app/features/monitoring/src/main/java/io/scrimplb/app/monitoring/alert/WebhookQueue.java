@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
@@ -144,7 +146,9 @@ final class WebhookQueue {
                     reason,
                     quote,
                     message.text());
-            report("refused " + reason, MonitoringProblem.WEBHOOK_REFUSED.about(host(), reason + quote));
+            report(
+                    "refused " + reason,
+                    MonitoringProblem.WEBHOOK_REFUSED.about(host(), arg("response", reason + quote)));
             remove(message);
         } else {
             moveToRetryQueue(message);
@@ -180,7 +184,7 @@ final class WebhookQueue {
     }
 
     private void retryAfter(Duration time, String reason, String quote) {
-        if (report(reason, MonitoringProblem.WEBHOOK_UNAVAILABLE.about(host(), reason + quote))) {
+        if (report(reason, MonitoringProblem.WEBHOOK_UNAVAILABLE.about(host(), arg("error", reason + quote)))) {
             LOG.warn("an alert could not be delivered to {} and will be resent: {}{}", host(), reason, quote);
         }
         retries++;

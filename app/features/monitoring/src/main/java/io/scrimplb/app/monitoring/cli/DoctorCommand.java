@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.cli;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -90,7 +92,7 @@ public record DoctorCommand(CommandContext context) {
         Role role = role(loaded.config());
         String command = role == Role.BACKEND ? "scrimp backend" : "scrimp lb";
         List<Problem> findings = new ArrayList<>();
-        findings.add(DoctorFinding.PROCESS_NOT_RUNNING.of(places, command));
+        findings.add(DoctorFinding.PROCESS_NOT_RUNNING.of(arg("addresses", places), arg("command", command)));
         findings.addAll(OfflineChecks.of(loaded, role).run());
         return findings.stream().map(Entry::of).toList();
     }

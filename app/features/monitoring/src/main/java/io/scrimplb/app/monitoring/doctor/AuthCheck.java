@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.Application;
@@ -52,19 +54,22 @@ final class AuthCheck {
                 byAuth.getOrDefault(false, List.of()).stream()
                         .filter(other -> other.endpoints().stream()
                                 .anyMatch(one -> one.address().equals(address)))
-                        .forEach(other ->
-                                warnings.add(DoctorFinding.AUTH_SHARED_ENDPOINT.of(upstream.name(), other.name())));
+                        .forEach(other -> warnings.add(DoctorFinding.AUTH_SHARED_ENDPOINT.of(
+                                arg("application", upstream.name()), arg("other", other.name()))));
                 if (TunnelAddress.is(address.getAddress()) || endpoint.child().isPresent()) {
                     continue;
                 }
                 if (!PrivateAddresses.isPrivate(address.getAddress())) {
-                    warnings.add(DoctorFinding.AUTH_PUBLIC_ENDPOINT.of(upstream.name(), AddressText.of(address)));
+                    warnings.add(DoctorFinding.AUTH_PUBLIC_ENDPOINT.of(
+                            arg("application", upstream.name()), arg("address", AddressText.of(address))));
                 } else if (address.getAddress().isLoopbackAddress() && listensEverywhere.test(address)) {
-                    warnings.add(DoctorFinding.AUTH_OPEN_PORT.of(upstream.name(), address.getPort()));
+                    warnings.add(DoctorFinding.AUTH_OPEN_PORT.of(
+                            arg("application", upstream.name()), arg("port", address.getPort())));
                 }
             }
             clearTextPort(spec, upstream.name())
-                    .ifPresent(port -> warnings.add(DoctorFinding.AUTH_CLEAR_TEXT.of(upstream.name(), port)));
+                    .ifPresent(port -> warnings.add(
+                            DoctorFinding.AUTH_CLEAR_TEXT.of(arg("application", upstream.name()), arg("port", port))));
         }
         return warnings.isEmpty() && !guarded.isEmpty()
                 ? List.of(DoctorFinding.AUTH_ENFORCED.of())
@@ -100,7 +105,8 @@ final class AuthCheck {
                         && application.host() == null
                         && AuthSpec.isAmong(application.options().settings().filters())
                         && isOpen.test(application.applicationPort()))
-                .map(application -> DoctorFinding.AUTH_OPEN_PORT.of(application.name(), application.applicationPort()))
+                .map(application -> DoctorFinding.AUTH_OPEN_PORT.of(
+                        arg("application", application.name()), arg("port", application.applicationPort())))
                 .toList();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -66,7 +68,7 @@ public final class BackendChecks {
         return List.of(
                 balancers.isEmpty()
                         ? DoctorFinding.BACKEND_NOT_JOINED.of()
-                        : DoctorFinding.BACKEND_JOINED.of(String.join(", ", balancers)));
+                        : DoctorFinding.BACKEND_JOINED.of(arg("balancers", String.join(", ", balancers))));
     }
 
     private static List<Problem> applications(Snapshot snapshot) {
@@ -80,7 +82,7 @@ public final class BackendChecks {
         Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
         for (Application application : announced.applications()) {
             if (application.isStopped()) {
-                findings.add(DoctorFinding.APPLICATION_ASLEEP.of(application.name()));
+                findings.add(DoctorFinding.APPLICATION_ASLEEP.of(arg("application", application.name())));
             } else if (application.options().content() != null && !known.contains(application.name())) {
                 // This application is served from a directory or Unix socket, so there is no port to probe. Since it is
                 // not among those with known problems, count it as working.
@@ -103,15 +105,17 @@ public final class BackendChecks {
                 String tried = addresses.stream().map(AddressText::of).collect(Collectors.joining(" or "));
                 findings.add(
                         addresses.size() > 1 || addresses.get(0).getAddress().isLoopbackAddress()
-                                ? RoutingProblem.PORT_CLOSED.about(applications, tried)
-                                : DoctorFinding.ADVERTISED_PORT_CLOSED.of(applications, tried));
+                                ? RoutingProblem.PORT_CLOSED.about(applications, arg("endpoint", tried))
+                                : DoctorFinding.ADVERTISED_PORT_CLOSED.of(
+                                        arg("applications", applications), arg("address", tried)));
             }
         });
         if (!answering.isEmpty()) {
             findings.add(
                     0,
-                    DoctorFinding.OFFERED_APPLICATIONS_LISTENING.of(
-                            answering.stream().sorted().limit(10).collect(Collectors.joining(", "))));
+                    DoctorFinding.OFFERED_APPLICATIONS_LISTENING.of(arg(
+                            "applications",
+                            answering.stream().sorted().limit(10).collect(Collectors.joining(", ")))));
         }
         EndpointCheck.notAsked(
                         announced.applications().stream()

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
 import io.scrimplb.app.model.problem.Problem;
@@ -37,7 +39,8 @@ final class CertificateCheck {
                 .filter(certificate -> certificate.notAfter() != null)
                 .min(Comparator.comparing(CertificateStatus::notAfter))
                 .map(first -> DoctorFinding.CERTIFICATES_VALID.of(
-                        first.name(), Duration.between(now, first.notAfter()).toDays()))
+                        arg("certificate", first.name()),
+                        arg("days", Duration.between(now, first.notAfter()).toDays())))
                 .stream()
                 .toList();
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.io.IoErrorText;
@@ -30,7 +32,7 @@ final class DiskCheck {
                 FileStore disk = Files.getFileStore(existing(path.toAbsolutePath()));
                 findings.add(evaluate(purpose, path, disk.getUsableSpace(), disk.getTotalSpace()));
             } catch (IOException e) {
-                findings.add(DoctorFinding.DISK_NOT_VERIFIED.of(path, IoErrorText.text(e)));
+                findings.add(DoctorFinding.DISK_NOT_VERIFIED.of(arg("path", path), arg("error", IoErrorText.text(e))));
             }
         });
         List<Problem> bad = findings.stream()
@@ -46,7 +48,8 @@ final class DiskCheck {
      * @param totalBytes the size of the disk
      */
     static Problem evaluate(String purpose, Path path, long freeBytes, long totalBytes) {
-        Problem nearlyFull = DoctorFinding.DISK_NEARLY_FULL.of(freeBytes >> 20, path, purpose);
+        Problem nearlyFull = DoctorFinding.DISK_NEARLY_FULL.of(
+                arg("free", freeBytes >> 20), arg("path", path), arg("purpose", purpose));
         if (freeBytes < NEEDED_BYTES) {
             return nearlyFull.withSeverity(Problem.Severity.ERROR);
         }

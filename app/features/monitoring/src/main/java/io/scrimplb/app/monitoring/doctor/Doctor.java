@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
@@ -139,7 +141,7 @@ public final class Doctor {
         Problem worst =
                 findings.stream().min(Comparator.comparing(Problem::severity)).orElseThrow();
         first.add(DoctorFinding.FINDINGS_OMITTED
-                .of(more)
+                .of(arg("count", more))
                 .withSubject(new Subject(checkOf(worst), ""))
                 .withSeverity(worst.severity()));
         return first;
@@ -152,7 +154,7 @@ public final class Doctor {
         } catch (TimeoutException e) {
             failure = DoctorFinding.CHECK_TIMED_OUT.of();
         } catch (ExecutionException e) {
-            failure = DoctorFinding.CHECK_FAILED.of(IoErrorText.text(e.getCause()));
+            failure = DoctorFinding.CHECK_FAILED.of(arg("error", IoErrorText.text(e.getCause())));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             failure = DoctorFinding.CHECK_INTERRUPTED.of();

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
@@ -111,19 +113,19 @@ final class DomainCheck {
                 .orElse("a load balancer");
         List<Problem> findings = new ArrayList<>();
         if (!right.isEmpty()) {
-            findings.add(DoctorFinding.DNS_CORRECT.of(list(right)));
+            findings.add(DoctorFinding.DNS_CORRECT.of(arg("domains", list(right))));
         }
         if (!absent.isEmpty()) {
-            findings.add(DoctorFinding.DNS_RECORD_MISSING.of(list(absent), wanted));
+            findings.add(DoctorFinding.DNS_RECORD_MISSING.of(arg("domains", list(absent)), arg("address", wanted)));
         }
         if (!local.isEmpty()) {
-            findings.add(DoctorFinding.DNS_LOCAL_NOT_VERIFIED.of(list(local), wanted));
+            findings.add(DoctorFinding.DNS_LOCAL_NOT_VERIFIED.of(arg("domains", list(local)), arg("address", wanted)));
         }
         if (!foreign.isEmpty()) {
-            findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(list(foreign), wanted));
+            findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(arg("domains", list(foreign)), arg("address", wanted)));
         }
         if (!translated.isEmpty()) {
-            findings.add(DoctorFinding.DNS_NOT_VERIFIED.of(list(translated)));
+            findings.add(DoctorFinding.DNS_NOT_VERIFIED.of(arg("domains", list(translated))));
         }
         if (!complete) {
             findings.add(DoctorFinding.DNS_TIMED_OUT.of());

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -65,7 +67,9 @@ final class EndpointCheck {
                 .sorted()
                 .limit(10)
                 .collect(Collectors.joining(", "));
-        return names.isEmpty() ? Optional.empty() : Optional.of(DoctorFinding.UDP_APPLICATIONS_NOT_VERIFIED.of(names));
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(DoctorFinding.UDP_APPLICATIONS_NOT_VERIFIED.of(arg("applications", names)));
     }
 
     private static List<Problem> connect(List<ApplicationStatus> applications, Set<String> reported) {
@@ -107,7 +111,7 @@ final class EndpointCheck {
             findings.add(
                     0,
                     (held ? DoctorFinding.APPLICATIONS_LISTENING_OR_ASLEEP : DoctorFinding.APPLICATIONS_LISTENING)
-                            .of(healthy, all));
+                            .of(arg("count", healthy), arg("total", all)));
         }
         return findings;
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
@@ -78,7 +80,7 @@ public record LoadBalancerChecks(
     private List<Problem> requests() {
         List<Problem> findings = new ArrayList<>();
         for (String slow : history.slow()) {
-            findings.add(DoctorFinding.REQUESTS_SLOW.of(slow));
+            findings.add(DoctorFinding.REQUESTS_SLOW.of(arg("measurement", slow)));
         }
         return findings.isEmpty() ? List.of(DoctorFinding.REQUESTS_NORMAL.of()) : findings;
     }
@@ -116,8 +118,8 @@ public record LoadBalancerChecks(
         return balancers == 1 && isOneMachine(members)
                 ? DoctorFinding.SINGLE_MACHINE.of()
                 : DoctorFinding.CLUSTER_MEMBERS.of(
-                        balancers + (balancers == 1 ? " load balancer" : " load balancers"),
-                        backends + (backends == 1 ? " backend" : " backends"));
+                        arg("balancers", balancers + (balancers == 1 ? " load balancer" : " load balancers")),
+                        arg("backends", backends + (backends == 1 ? " backend" : " backends")));
     }
 
     /** Returns whether all members run on the same machine, judging by their names and addresses. */
@@ -154,8 +156,9 @@ public record LoadBalancerChecks(
             if (name != null && !host.id().equals(view.self().id())) {
                 findings.add(
                         host.version().equals(own)
-                                ? DoctorFinding.VERSIONS_AGREE.of(name, own)
-                                : DoctorFinding.VERSIONS_DIFFER.of(name, host.version(), own));
+                                ? DoctorFinding.VERSIONS_AGREE.of(arg("peer", name), arg("version", own))
+                                : DoctorFinding.VERSIONS_DIFFER.of(
+                                        arg("peer", name), arg("other", host.version()), arg("version", own)));
             }
         }
         return findings;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.TlsConfig;
@@ -57,13 +59,16 @@ public final class OfflineChecks {
     private static List<Problem> configuration(LoadedConfig loaded) {
         List<Problem> findings = new ArrayList<>();
         findings.add(loaded.file()
-                .map(DoctorFinding.CONFIGURATION_VALID::of)
+                .map(file -> DoctorFinding.CONFIGURATION_VALID.of(arg("file", file)))
                 .orElse(DoctorFinding.CONFIGURATION_DEFAULT.of()));
-        loaded.skipped().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
-        loaded.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
+        loaded.skipped().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(arg("error", problem))));
+        loaded.warnings()
+                .forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(arg("warning", warning))));
         loaded.readApplicationFiles(ProcessSearch.stateFiles(loaded)).ifPresent(reading -> {
-            reading.problems().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(problem)));
-            reading.warnings().forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(warning)));
+            reading.problems()
+                    .forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(arg("error", problem))));
+            reading.warnings()
+                    .forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(arg("warning", warning))));
         });
         return findings;
     }
@@ -71,8 +76,10 @@ public final class OfflineChecks {
     private static List<Problem> certificates(LoadedConfig loaded) {
         CertificateFiles.Check check = CertificateFiles.check(loaded, Instant.now());
         List<Problem> findings = new ArrayList<>();
-        check.problems().forEach(problem -> findings.add(DoctorFinding.CERTIFICATE_FILE_ERROR.of(problem)));
-        check.warnings().forEach(warning -> findings.add(DoctorFinding.CERTIFICATE_FILE_WARNING.of(warning)));
+        check.problems()
+                .forEach(problem -> findings.add(DoctorFinding.CERTIFICATE_FILE_ERROR.of(arg("error", problem))));
+        check.warnings()
+                .forEach(warning -> findings.add(DoctorFinding.CERTIFICATE_FILE_WARNING.of(arg("warning", warning))));
         int files = loaded.config().loadBalancer().tls().certificates().size();
         if (findings.isEmpty() && files > 0) {
             findings.add(DoctorFinding.CERTIFICATE_FILES_VALID.of());
@@ -98,7 +105,7 @@ public final class OfflineChecks {
         wanted.forEach((port, purpose) ->
                 tryToBind(port, purpose).ifPresentOrElse(findings::add, () -> free.add(port + " (" + purpose + ")")));
         if (!free.isEmpty()) {
-            findings.add(0, DoctorFinding.PORTS_FREE.of(String.join(", ", free)));
+            findings.add(0, DoctorFinding.PORTS_FREE.of(arg("ports", String.join(", ", free))));
         }
         return findings;
     }
@@ -131,13 +138,16 @@ public final class OfflineChecks {
             return Optional.empty();
         } catch (IOException e) {
             if (ConnectFailures.isDenied(e)) {
-                return Optional.of(DoctorFinding.PORT_PRIVILEGED.of(port, purpose, port.number()));
+                return Optional.of(DoctorFinding.PORT_PRIVILEGED.of(
+                        arg("port", port), arg("purpose", purpose), arg("number", port.number())));
             }
             if (ConnectFailures.isPortInUse(e)) {
                 String owner = PortOwner.of(port.number(), port.udp()).orElse("another program");
-                return Optional.of(DoctorFinding.PORT_OCCUPIED.of(port, purpose, owner));
+                return Optional.of(DoctorFinding.PORT_OCCUPIED.of(
+                        arg("port", port), arg("purpose", purpose), arg("program", owner)));
             }
-            return Optional.of(DoctorFinding.PORT_UNUSABLE.of(port, purpose, String.valueOf(e.getMessage())));
+            return Optional.of(DoctorFinding.PORT_UNUSABLE.of(
+                    arg("port", port), arg("purpose", purpose), arg("error", String.valueOf(e.getMessage()))));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -23,9 +25,9 @@ final class PortCheck {
             }
         }
         List<Problem> findings = new ArrayList<>();
-        findings.add(DoctorFinding.PORTS_NOT_VERIFIED.of(text(tcp)));
+        findings.add(DoctorFinding.PORTS_NOT_VERIFIED.of(arg("ports", text(tcp))));
         if (!udp.isEmpty()) {
-            findings.add(DoctorFinding.UDP_PORTS_NOT_VERIFIED.of(text(udp)));
+            findings.add(DoctorFinding.UDP_PORTS_NOT_VERIFIED.of(arg("ports", text(udp))));
         }
         return findings;
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -30,7 +32,8 @@ final class ProcessCheck {
      */
     static List<Problem> limits(long connections, int maxConnections) {
         if (connections > NEAR * maxConnections) {
-            return List.of(DoctorFinding.CONNECTION_LIMIT_NEAR.of(connections, maxConnections));
+            return List.of(
+                    DoctorFinding.CONNECTION_LIMIT_NEAR.of(arg("open", connections), arg("limit", maxConnections)));
         }
         if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system)) {
             return List.of(DoctorFinding.FILE_LIMIT_UNKNOWN.of());
@@ -41,11 +44,12 @@ final class ProcessCheck {
     static Problem files(long open, long max, int maxConnections) {
         long needed = (long) maxConnections * FILES_PER_CONNECTION + OWN_FILES;
         if (open > NEAR * max) {
-            return DoctorFinding.FILE_LIMIT_NEAR.of(open, max, needed);
+            return DoctorFinding.FILE_LIMIT_NEAR.of(arg("open", open), arg("limit", max), arg("needed", needed));
         }
         return needed > max
-                ? DoctorFinding.FILE_LIMIT_LOW.of(max, maxConnections, needed)
-                : DoctorFinding.FILE_LIMIT_SUFFICIENT.of(max, maxConnections);
+                ? DoctorFinding.FILE_LIMIT_LOW.of(
+                        arg("limit", max), arg("connections", maxConnections), arg("needed", needed))
+                : DoctorFinding.FILE_LIMIT_SUFFICIENT.of(arg("limit", max), arg("connections", maxConnections));
     }
 
     /** Checks heap usage after garbage collection. Only the largest memory pool, the old generation, is examined. */
@@ -55,10 +59,10 @@ final class ProcessCheck {
                 .map(MemoryPoolMXBean::getCollectionUsage)
                 .max(Comparator.comparingLong(MemoryUsage::getMax))
                 .filter(left -> left.getMax() > 0 && left.getUsed() > NEAR * left.getMax())
-                .map(left ->
-                        List.of(DoctorFinding.HEAP_NEARLY_FULL.of(mebibytes(left.getUsed()), mebibytes(left.getMax()))))
+                .map(left -> List.of(DoctorFinding.HEAP_NEARLY_FULL.of(
+                        arg("used", mebibytes(left.getUsed())), arg("limit", mebibytes(left.getMax())))))
                 .orElseGet(() -> List.of(DoctorFinding.HEAP_SUFFICIENT.of(
-                        mebibytes(Runtime.getRuntime().maxMemory()))));
+                        arg("limit", mebibytes(Runtime.getRuntime().maxMemory())))));
     }
 
     private static long mebibytes(long bytes) {

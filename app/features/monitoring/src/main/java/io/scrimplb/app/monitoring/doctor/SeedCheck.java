@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.proxy.transport.Prober;
@@ -46,7 +48,7 @@ public record SeedCheck(
         try {
             seeds = provider.seeds();
         } catch (SeedException e) {
-            findings.add(DoctorFinding.SEEDS_UNREADABLE.of(String.valueOf(e.getMessage())));
+            findings.add(DoctorFinding.SEEDS_UNREADABLE.of(arg("error", String.valueOf(e.getMessage()))));
             return findings;
         }
         if (seeds.isEmpty()) {
@@ -58,7 +60,9 @@ public record SeedCheck(
                 .filter(seed -> seed.updated() != null && seed.updated().isAfter(now.plus(CLOCK_TOLERANCE)))
                 .findFirst()
                 .ifPresent(seed -> findings.add(DoctorFinding.SEED_FROM_FUTURE.of(
-                        seed.hostPort(), String.valueOf(seed.updated()), now.truncatedTo(ChronoUnit.SECONDS))));
+                        arg("seed", seed.hostPort()),
+                        arg("time", String.valueOf(seed.updated())),
+                        arg("now", now.truncatedTo(ChronoUnit.SECONDS)))));
         return findings;
     }
 
@@ -68,11 +72,15 @@ public record SeedCheck(
         if (status.lastError().isPresent() || last.isEmpty() || old) {
             String error = status.lastError().orElse("no attempt has finished");
             to.add(last.map(time -> DoctorFinding.SEED_NOT_RENEWED.of(
-                            provider.location(), time.truncatedTo(ChronoUnit.SECONDS), error))
-                    .orElse(DoctorFinding.SEED_NEVER_PUBLISHED.of(provider.location(), error)));
+                            arg("location", provider.location()),
+                            arg("time", time.truncatedTo(ChronoUnit.SECONDS)),
+                            arg("error", error)))
+                    .orElse(DoctorFinding.SEED_NEVER_PUBLISHED.of(
+                            arg("location", provider.location()), arg("error", error))));
         } else {
             to.add(DoctorFinding.SEED_PUBLISHED.of(
-                    provider.location(), Duration.between(last.get(), now).toSeconds()));
+                    arg("location", provider.location()),
+                    arg("seconds", Duration.between(last.get(), now).toSeconds())));
         }
     }
 
@@ -88,13 +96,13 @@ public record SeedCheck(
             }
         });
         if (silent.isEmpty()) {
-            to.add(DoctorFinding.SEEDS_REACHABLE.of(seeds.size()));
+            to.add(DoctorFinding.SEEDS_REACHABLE.of(arg("count", seeds.size())));
             return;
         }
         String list = silent.stream().limit(5).collect(Collectors.joining(", ")) + (silent.size() > 5 ? ", …" : "");
         to.add(
                 silent.size() < seeds.size()
-                        ? DoctorFinding.SOME_SEEDS_UNREACHABLE.of(list)
-                        : DoctorFinding.ALL_SEEDS_UNREACHABLE.of(list));
+                        ? DoctorFinding.SOME_SEEDS_UNREACHABLE.of(arg("addresses", list))
+                        : DoctorFinding.ALL_SEEDS_UNREACHABLE.of(arg("addresses", list)));
     }
 }

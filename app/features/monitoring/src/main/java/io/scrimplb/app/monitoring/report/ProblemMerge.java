@@ -1,5 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.routing.control.ListenerStatus;
@@ -56,8 +58,8 @@ final class ProblemMerge {
         listeners.forEach((name, own) -> listeners.entrySet().stream()
                 .filter(other -> lacksHttps(own, other.getValue()))
                 .findFirst()
-                .ifPresent(
-                        other -> problems.add(MonitoringProblem.BALANCER_WITHOUT_HTTPS.about(name, other.getKey()))));
+                .ifPresent(other -> problems.add(
+                        MonitoringProblem.BALANCER_WITHOUT_HTTPS.about(name, arg("other", other.getKey())))));
         return problems;
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -260,7 +261,8 @@ class AlertsTest {
     @Test
     void aProblemOfOneLoadBalancerDoesNotHideThatOfAnother() {
         recover();
-        problems.add(CoreProblem.STATE_NOT_SAVED.of("a file", "the disk is full", "it is lost"));
+        problems.add(CoreProblem.STATE_NOT_SAVED.of(
+                arg("file", "a file"), arg("error", "the disk is full"), arg("consequence", "it is lost")));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("lb-0 cannot save its state");
@@ -273,7 +275,7 @@ class AlertsTest {
     @Test
     void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
         recover();
-        problems.add(CoreProblem.CONFIGURATION_INVALID.of("has a typo"));
+        problems.add(CoreProblem.CONFIGURATION_INVALID.of(arg("errors", "has a typo")));
         untroubled.add("lb-0");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("The configuration file on lb-1 is not in force");
@@ -336,7 +338,9 @@ class AlertsTest {
         var monitor = new ProblemMonitor(reported, new HighErrorRate(new FakeTraffic()), text -> text);
         var member = new Member("web-1", "web1", Role.BACKEND, new InetSocketAddress("10.0.0.7", 9999));
         var git = new ApplicationStatus("git", "http", TestRoutes.of(":80 git/"), endpoints, null);
-        Problem closed = RoutingProblem.PORT_CLOSED.about("git", "port 8081").withEndpoint("8081");
+        Problem closed = RoutingProblem.PORT_CLOSED
+                .about("git", arg("endpoint", "port 8081"))
+                .withEndpoint("8081");
         members.add(backend("web-1"));
         reported.problemsChanged(
                 member, new MemberProblems(List.of(ReportedProblems.toEntry(closed)), Map.of(), false));

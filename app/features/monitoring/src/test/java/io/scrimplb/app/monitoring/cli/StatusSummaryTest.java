@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.process.TestProblems;
@@ -238,7 +239,7 @@ class StatusSummaryTest {
 
     @Test
     void aWarningIsNotShownAsAnOutage() {
-        Problem warning = RegistryProblem.PORT_OPEN_TO_ALL.about("git", 2222, "vps");
+        Problem warning = RegistryProblem.PORT_OPEN_TO_ALL.about("git", arg("port", 2222), arg("source", "vps"));
         ApplicationEntry git = app("git", 1, "");
         Status fleet = fleet(warning);
 

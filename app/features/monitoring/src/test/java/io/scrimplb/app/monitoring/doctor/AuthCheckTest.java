@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.TestSettings;
@@ -59,18 +60,20 @@ final class AuthCheckTest {
     void warnsOfEachWayAround() {
         assertWarns(
                 findings(true, at("app", "192.0.2.1", 3000).with(AUTH)),
-                DoctorFinding.AUTH_PUBLIC_ENDPOINT.of("app", "192.0.2.1:3000"));
+                DoctorFinding.AUTH_PUBLIC_ENDPOINT.of(arg("application", "app"), arg("address", "192.0.2.1:3000")));
         assertWarns(
-                findings(true, at("app", "127.0.0.1", 3001).with(AUTH)), DoctorFinding.AUTH_OPEN_PORT.of("app", 3001));
+                findings(true, at("app", "127.0.0.1", 3001).with(AUTH)),
+                DoctorFinding.AUTH_OPEN_PORT.of(arg("application", "app"), arg("port", 3001)));
         assertWarns(
                 findings(true, at("app", "10.0.0.1", 3000).with(AUTH), at("other", "10.0.0.1", 3000)),
-                DoctorFinding.AUTH_SHARED_ENDPOINT.of("app", "other"));
+                DoctorFinding.AUTH_SHARED_ENDPOINT.of(arg("application", "app"), arg("other", "other")));
     }
 
     @Test
     void warnsOfPasswordsInClearText() {
         assertWarns(
-                findings(false, at("app", "10.0.0.1", 3000).with(AUTH)), DoctorFinding.AUTH_CLEAR_TEXT.of("app", 8443));
+                findings(false, at("app", "10.0.0.1", 3000).with(AUTH)),
+                DoctorFinding.AUTH_CLEAR_TEXT.of(arg("application", "app"), arg("port", 8443)));
     }
 
     @Test
@@ -81,7 +84,7 @@ final class AuthCheckTest {
 
         assertWarns(
                 AuthCheck.run(List.of(guarded, TestCluster.http("open")), port -> true),
-                DoctorFinding.AUTH_OPEN_PORT.of("app", 3000));
+                DoctorFinding.AUTH_OPEN_PORT.of(arg("application", "app"), arg("port", 3000)));
         assertThat(AuthCheck.run(List.of(guarded), port -> false)).isEmpty();
     }
 }

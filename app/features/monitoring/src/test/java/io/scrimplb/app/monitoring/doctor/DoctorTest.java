@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -50,14 +51,15 @@ class DoctorTest {
 
     @Test
     void manyFindingsOfOneCheckAreCounted() {
-        Doctor doctor = new Doctor(List.of(
-                new Check("many", () -> Collections.nCopies(50, DoctorFinding.ALL_SEEDS_UNREACHABLE.of("seed")))));
+        Doctor doctor = new Doctor(List.of(new Check(
+                "many",
+                () -> Collections.nCopies(50, DoctorFinding.ALL_SEEDS_UNREACHABLE.of(arg("addresses", "seed"))))));
 
         assertThat(doctor.run())
                 .hasSize(21)
                 .last()
                 .isEqualTo(DoctorFinding.FINDINGS_OMITTED
-                        .of(30)
+                        .of(arg("count", 30))
                         .withSubject(new Subject("seeds", ""))
                         .withSeverity(Problem.Severity.ERROR));
     }

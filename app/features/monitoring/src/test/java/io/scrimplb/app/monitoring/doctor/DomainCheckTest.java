@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -22,9 +23,10 @@ class DomainCheckTest {
     void findsDomainsThatLeadElsewhereOrNowhere() throws Exception {
         assertThat(check(PUBLIC, "blog.example.com", "*.shop.example.com", "old.example.com", "new.example.com"))
                 .containsExactly(
-                        DoctorFinding.DNS_CORRECT.of("*.shop.example.com, blog.example.com"),
-                        DoctorFinding.DNS_RECORD_MISSING.of("new.example.com", PUBLIC),
-                        DoctorFinding.DNS_POINTS_ELSEWHERE.of("old.example.com (203.0.113.9)", PUBLIC));
+                        DoctorFinding.DNS_CORRECT.of(arg("domains", "*.shop.example.com, blog.example.com")),
+                        DoctorFinding.DNS_RECORD_MISSING.of(arg("domains", "new.example.com"), arg("address", PUBLIC)),
+                        DoctorFinding.DNS_POINTS_ELSEWHERE.of(
+                                arg("domains", "old.example.com (203.0.113.9)"), arg("address", PUBLIC)));
     }
 
     @Test

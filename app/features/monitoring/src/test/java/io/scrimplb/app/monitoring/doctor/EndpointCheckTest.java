@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -33,8 +34,8 @@ class EndpointCheckTest {
 
             assertThat(EndpointCheck.run(applications, Set.of()))
                     .containsExactly(
-                            DoctorFinding.APPLICATIONS_LISTENING.of(1, 3),
-                            RoutingProblem.PORT_CLOSED.about("shop", dead));
+                            DoctorFinding.APPLICATIONS_LISTENING.of(arg("count", 1), arg("total", 3)),
+                            RoutingProblem.PORT_CLOSED.about("shop", arg("endpoint", dead)));
             assertThat(EndpointCheck.run(applications, Set.of("shop")))
                     .extracting(Problem::severity)
                     .containsExactly(Problem.Severity.OK);
@@ -74,7 +75,7 @@ class EndpointCheckTest {
         var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
 
         assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))
-                .containsExactly(DoctorFinding.APPLICATIONS_LISTENING.of(1, 2));
+                .containsExactly(DoctorFinding.APPLICATIONS_LISTENING.of(arg("count", 1), arg("total", 2)));
     }
 
     @Test
@@ -92,7 +93,8 @@ class EndpointCheckTest {
                         .severity())
                 .isEqualTo(Problem.Severity.OK);
         assertThat(DiskCheck.evaluate("the access log", log, 300L << 20, 100L << 30))
-                .isEqualTo(DoctorFinding.DISK_NEARLY_FULL.of(300, log, "the access log"));
+                .isEqualTo(DoctorFinding.DISK_NEARLY_FULL.of(
+                        arg("free", 300), arg("path", log), arg("purpose", "the access log")));
         assertThat(DiskCheck.evaluate("certificates", Path.of("/data"), 90L << 20, 100L << 20)
                         .severity())
                 .as("a small disk that is nearly empty")

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
@@ -23,7 +24,7 @@ class PortCheckTest {
 
         assertThat(PortCheck.run(listeners, 9999))
                 .containsExactly(
-                        DoctorFinding.PORTS_NOT_VERIFIED.of("ports 443, 9999"),
-                        DoctorFinding.UDP_PORTS_NOT_VERIFIED.of("port 443"));
+                        DoctorFinding.PORTS_NOT_VERIFIED.of(arg("ports", "ports 443, 9999")),
+                        DoctorFinding.UDP_PORTS_NOT_VERIFIED.of(arg("ports", "port 443")));
     }
 }

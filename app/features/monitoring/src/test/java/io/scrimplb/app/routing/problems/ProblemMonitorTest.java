@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.problems;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.certificates.CertificateSource;
@@ -158,7 +159,7 @@ final class ProblemMonitorTest {
                 MemberStatus.Condition.PRESENT,
                 true,
                 Claims.UNLIMITED));
-        listed.add(BROKEN.of("blog.yaml is broken"));
+        listed.add(BROKEN.of(arg("error", "blog.yaml is broken")));
 
         report(
                 join("a", Claims.UNLIMITED, "192.168.1.10"),
@@ -177,11 +178,14 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         offer("shop", "a", 2, Map.of(EndpointFact.EJECTED, now));
         offer("wiki", "a", 3, Map.of());
-        causes.put("shop 192.168.1.10:2", RoutingProblem.ENDPOINT_NOT_RESPONDING.about("shop", "192.168.1.10:2"));
+        causes.put(
+                "shop 192.168.1.10:2",
+                RoutingProblem.ENDPOINT_NOT_RESPONDING.about("shop", arg("endpoint", "192.168.1.10:2")));
         report(
                 web,
-                ReportedProblems.toEntry(
-                        RoutingProblem.PORT_CLOSED.about("blog", "port 1").withEndpoint("1")));
+                ReportedProblems.toEntry(RoutingProblem.PORT_CLOSED
+                        .about("blog", arg("endpoint", "port 1"))
+                        .withEndpoint("1")));
 
         assertThat(sentences())
                 .containsExactly(
@@ -262,7 +266,10 @@ final class ProblemMonitorTest {
     void aNatIsNamedIfTheAddressesShowIt() {
         join("a", Claims.UNLIMITED, "203.0.113.7");
         offer("blog", "a", 1, Map.of(EndpointFact.EJECTED, now));
-        causes.put("blog 192.168.1.10:1", RoutingProblem.ENDPOINT_UNREACHABLE.of("192.168.1.10:1", "192.168.1.10", 1));
+        causes.put(
+                "blog 192.168.1.10:1",
+                RoutingProblem.ENDPOINT_UNREACHABLE.of(
+                        arg("endpoint", "192.168.1.10:1"), arg("address", "192.168.1.10"), arg("port", 1)));
 
         assertThat(sentences()).singleElement().asString().contains("NAT", "192.168.1.10", "203.0.113.7", "tunnel");
     }
@@ -274,7 +281,11 @@ final class ProblemMonitorTest {
         report(
                 web,
                 ReportedProblems.toEntry(RoutingProblem.WRONG_LISTEN_ADDRESS
-                        .about("blog", "port 1", "192.168.1.10", "127.0.0.1")
+                        .about(
+                                "blog",
+                                arg("endpoint", "port 1"),
+                                arg("address", "192.168.1.10"),
+                                arg("actual", "127.0.0.1"))
                         .withEndpoint("1")));
 
         assertThat(causeCodes()).containsExactly("endpoint-behind-nat");
@@ -386,8 +397,9 @@ final class ProblemMonitorTest {
         judge();
         System.out.println("FIGURE judging 5,000 applications: " + (System.nanoTime() - start) / 1_000 + " µs");
 
-        applications.forEach(one ->
-                causes.put(one.name() + ' ' + one.endpoints().get(0).address(), RoutingProblem.PORT_CLOSED.of("port")));
+        applications.forEach(one -> causes.put(
+                one.name() + ' ' + one.endpoints().get(0).address(),
+                RoutingProblem.PORT_CLOSED.of(arg("endpoint", "port"))));
 
         assertThat(sentences())
                 .hasSize(ProblemMonitor.MAX_PROBLEMS + 1)
@@ -398,7 +410,9 @@ final class ProblemMonitorTest {
 
     @Test
     void aStoppedContainerIsShownOnlyAsTheCauseOfAnOutage() {
-        report(join("a", Claims.UNLIMITED, "192.168.1.10"), ReportedProblems.toEntry(STOPPED.of("shop")));
+        report(
+                join("a", Claims.UNLIMITED, "192.168.1.10"),
+                ReportedProblems.toEntry(STOPPED.of(arg("application", "shop"))));
         offer("shop", "a", 1, Map.of());
         assertThat(sentences()).isEmpty();
 
@@ -411,7 +425,7 @@ final class ProblemMonitorTest {
     void aBackendCannotForgeAHeadlineAndMayUseAnUnknownCode() {
         report(
                 join("a", Claims.UNLIMITED, "192.168.1.10"),
-                ReportedProblems.toEntry(CoreProblem.CERTIFICATE_EXPIRED.about("bank.test", now)),
+                ReportedProblems.toEntry(CoreProblem.CERTIFICATE_EXPIRED.about("bank.test", arg("time", now))),
                 new Entry("from-the-future", "docker", "", "", false, Map.of("machine", "web2")));
 
         assertThat(judge().problems()).hasSize(2).allSatisfy(problem -> {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import java.nio.file.Files;
@@ -17,7 +19,9 @@ public final class HiddenHomes {
 
     /** Returns a problem if systemd's {@code ProtectHome} option makes the path inaccessible. */
     public static Optional<Problem> problem(Path path, String error) {
-        return contain(path) ? Optional.of(RoutingProblem.PATH_IN_HOME_DIRECTORY.of(path, error)) : Optional.empty();
+        return contain(path)
+                ? Optional.of(RoutingProblem.PATH_IN_HOME_DIRECTORY.of(arg("path", path), arg("error", error)))
+                : Optional.empty();
     }
 
     /** Returns whether a path lies in a home directory that this process cannot see. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.local.server;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.EventLoop;
@@ -202,7 +204,8 @@ public final class UnixSockets {
         } catch (IOException e) {
             String error = IoErrorText.text(e);
             return Optional.of(HiddenHomes.problem(socket, error)
-                    .orElse(RoutingProblem.SOCKET_UNUSABLE.of(socket, error, System.getProperty("user.name"))));
+                    .orElse(RoutingProblem.SOCKET_UNUSABLE.of(
+                            arg("socket", socket), arg("error", error), arg("user", System.getProperty("user.name")))));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.access.catalogue.AccessProblem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.Worker;
@@ -221,7 +223,8 @@ public final class Provider implements AutoCloseable {
         return Stream.of(outage, isOver(faultTime, Problems.RECENT) ? "" : fault)
                 .filter(text -> !text.isEmpty())
                 .limit(1)
-                .map(error -> AccessProblem.LOGIN_PROVIDER_FAILED.of(config.issuer(), error))
+                .map(error ->
+                        AccessProblem.LOGIN_PROVIDER_FAILED.of(arg("issuer", config.issuer()), arg("error", error)))
                 .toList();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
@@ -75,7 +77,7 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
             }
         } catch (SQLException e) {
             checked = false;
-            why = Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of(Database.reason(e)));
+            why = Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of(arg("error", Database.reason(e))));
         }
         synchronized (this) {
             read = found;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.process.Worker;
@@ -285,8 +287,9 @@ public final class Orchestrator implements AutoCloseable {
     }
 
     private Problem severalPrimaries(PeerView peers) {
-        return FleetProblem.ORCHESTRATOR_PRIMARY_AMBIGUOUS.of(
-                roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and ")));
+        return FleetProblem.ORCHESTRATOR_PRIMARY_AMBIGUOUS.of(arg(
+                "members",
+                roles.primaries().stream().map(peers.displayNames()::get).collect(Collectors.joining(" and "))));
     }
 
     /** Returns the JSON response for {@code /api/v1/orchestrator}, which is at most a second old. */

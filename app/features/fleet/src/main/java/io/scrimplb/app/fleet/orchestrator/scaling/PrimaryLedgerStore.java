@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorRoles.Rank;
@@ -139,7 +141,7 @@ final class PrimaryLedgerStore implements LedgerStore {
             }
             diskProblem = Optional.empty();
         } catch (IOException e) {
-            diskProblem = Optional.of(FleetProblem.LEDGER_NOT_SAVED.of(String.valueOf(e.getMessage())));
+            diskProblem = Optional.of(FleetProblem.LEDGER_NOT_SAVED.of(arg("error", String.valueOf(e.getMessage()))));
         }
     }
 
@@ -169,8 +171,8 @@ final class PrimaryLedgerStore implements LedgerStore {
     @Override
     public Optional<Problem> obstacle() {
         if (!primary) {
-            return Optional.of(FleetProblem.ORCHESTRATOR_PRIMARY_AWAY.of(primaryName));
+            return Optional.of(FleetProblem.ORCHESTRATOR_PRIMARY_AWAY.of(arg("primary", primaryName)));
         }
-        return writer ? diskProblem : Optional.of(FleetProblem.LEDGER_MISSING.of(waitMillis / 1_000));
+        return writer ? diskProblem : Optional.of(FleetProblem.LEDGER_MISSING.of(arg("seconds", waitMillis / 1_000)));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
@@ -42,7 +44,8 @@ final class PrometheusQueries {
                 answers.put(query, new Answer(value(api.send("GET", path, null).path("data")), asked));
             } catch (IOException e) {
                 answers.remove(query);
-                failure = Optional.of(FleetProblem.PROMETHEUS_QUERY_FAILED.of(query, String.valueOf(e.getMessage())));
+                failure = Optional.of(FleetProblem.PROMETHEUS_QUERY_FAILED.of(
+                        arg("query", query), arg("error", String.valueOf(e.getMessage()))));
             }
         }
         problem = failure;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Timing;
@@ -138,9 +140,10 @@ final class Scaler {
     /** Returns a problem that needs the operator's attention, if there is one. */
     Optional<Problem> problem(long now) {
         boolean blind = demand.kind() == Demand.Kind.UNKNOWN && isOver(demandSince, timing.sustain(), now);
-        return failure.map(error -> FleetProblem.SCALING_FAILED.of(group.name(), error))
+        return failure.map(error -> FleetProblem.SCALING_FAILED.of(arg("group", group.name()), arg("error", error)))
                 .or(() -> blind
-                        ? Optional.of(FleetProblem.SCALING_LOAD_UNKNOWN.of(group.name(), demand.reason()))
+                        ? Optional.of(FleetProblem.SCALING_LOAD_UNKNOWN.of(
+                                arg("group", group.name()), arg("reason", demand.reason())))
                         : Optional.empty());
     }
 

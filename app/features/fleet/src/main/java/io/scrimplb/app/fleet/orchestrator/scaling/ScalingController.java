@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
@@ -141,8 +143,10 @@ final class ScalingController {
         }
         long present = known.stream().filter(seen::contains).count();
         boolean most = 2 * present > known.size();
-        minority =
-                most ? Optional.empty() : Optional.of(FleetProblem.ORCHESTRATOR_IN_MINORITY.of(present, known.size()));
+        minority = most
+                ? Optional.empty()
+                : Optional.of(
+                        FleetProblem.ORCHESTRATOR_IN_MINORITY.of(arg("present", present), arg("known", known.size())));
         balancersSeen.keySet().removeIf(each -> !most || seen.contains(each) || !known.contains(each));
         known.removeIf(each -> now - balancersSeen.computeIfAbsent(each, absent -> now) > FORGET_MILLIS);
         return known;
@@ -198,7 +202,9 @@ final class ScalingController {
         ledger.machines().stream()
                 .filter(machine -> !scalers.containsKey(machine.group()) && machine.state() != State.REMOVED)
                 .forEach(machine -> problems.put(
-                        machine.group(), FleetProblem.SCALING_GROUP_ABANDONED.of(machine.group(), machine.name())));
+                        machine.group(),
+                        FleetProblem.SCALING_GROUP_ABANDONED.of(
+                                arg("group", machine.group()), arg("host", machine.name()))));
         return problems;
     }
 }

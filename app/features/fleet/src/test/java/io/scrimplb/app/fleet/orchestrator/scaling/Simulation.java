@@ -1,5 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -337,7 +339,7 @@ final class Simulation {
         public Optional<Problem> obstacle() {
             return databaseUp
                     ? Optional.empty()
-                    : Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of("the database is away"));
+                    : Optional.of(FleetProblem.LEDGER_DATABASE_FAILED.of(arg("error", "the database is away")));
         }
     }
 }
