@@ -21,7 +21,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
     public static final int MAX_ARGUMENTS = 8;
 
     /** Maximum total length of one problem's arguments, counting both names and values. */
-    public static final int MAX_ARGUMENT_CHARS = 600;
+    public static final int MAX_ARGUMENT_CHARS = 1000;
 
     /** Maximum length of a problem code or an argument name. */
     private static final int MAX_CODE_CHARS = 40;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
@@ -181,6 +183,10 @@ final class TraefikLabels {
         String enable = labels.remove("traefik.enable");
         this.optsIn = enable != null && TraefikOptions.isTrue(enable);
         this.disabled = enable != null && !optsIn;
+        if (labels.keySet().stream().anyMatch(PART.asMatchPredicate())) {
+            // Many Compose files still have these labels of Traefik 1, which later versions ignore.
+            labels.keySet().removeAll(List.of("traefik.port", "traefik.backend", "traefik.protocol"));
+        }
         labels.forEach(this::store);
     }
 
@@ -233,10 +239,10 @@ final class TraefikLabels {
     List<Problem> unmapped() {
         return unmapped.entrySet().stream()
                 .map(middleware -> AgentProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
-                        QuotedText.printable(container.name()),
-                        QuotedText.printable(middleware.getKey()),
-                        QuotedText.printable(middleware.getValue()),
-                        ""))
+                        arg("container", QuotedText.printable(container.name())),
+                        arg("middleware", QuotedText.printable(middleware.getKey())),
+                        arg("reason", QuotedText.printable(middleware.getValue())),
+                        arg("advice", "")))
                 .toList();
     }
 

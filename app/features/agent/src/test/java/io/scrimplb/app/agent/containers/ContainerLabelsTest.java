@@ -230,7 +230,6 @@ final class ContainerLabelsTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                ROUTER + "middlewares=auth@file",
                 ROUTER + "entrypoints=websecure,internal",
                 ROUTER + "tls.options=mtls@file",
                 ROUTER + "service=api@internal",
@@ -242,6 +241,11 @@ final class ContainerLabelsTest {
             })
     void whatCannotBeHonouredKeepsTheContainerOut(String label) {
         assertRefused(read(RULE, label), label + " is not supported");
+    }
+
+    @Test
+    void anUnknownMiddlewareKeepsTheContainerOut() {
+        assertRefused(read(RULE, ROUTER + "middlewares=auth@file"), "auth@file has no translation");
     }
 
     @Test

@@ -465,4 +465,13 @@ final class TraefikLabelsTest {
         assertThat(table.confirmationLines().toString().contains("below *.example.com"))
                 .isEqualTo(used);
     }
+
+    @Test
+    void authentiksOutpostSharesTheHostThatItProtects() throws Exception {
+        configure("middlewares: {m: [{auth: {login: sso}}]}");
+        run("web", USER);
+        run("outpost", "traefik.port=9000 R.o.rule=Host(`a.test`)&&PathPrefix(`/outpost.goauthentik.io/`)");
+
+        assertThat(routes()).hasSize(2).contains("web: a.test/ (only after a login)");
+    }
 }
