@@ -80,12 +80,9 @@ public final class ReportedProblems implements AnnouncementEvents {
         ProblemCode code = find(entry.code());
         Problem problem = code == null
                 ? RoutingProblem.BACKEND_REPORT_UNKNOWN.of(arg("code", entry.code()))
-                : code.of(arg(
-                        "code",
-                        code.definition().parameters().stream()
-                                .map(parameter ->
-                                        arg(parameter, entry.arguments().getOrDefault(parameter, "?")))
-                                .toArray(ProblemCode.Argument[]::new)));
+                : code.of(code.definition().parameters().stream()
+                        .map(parameter -> arg(parameter, entry.arguments().getOrDefault(parameter, "?")))
+                        .toArray(ProblemCode.Argument[]::new));
         return problem.withSubject(new Subject(entry.kind(), entry.name()))
                 .withArgument(Problem.NAME, entry.name())
                 .withMachine(member.host())
