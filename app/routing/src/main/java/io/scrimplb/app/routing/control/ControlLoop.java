@@ -35,6 +35,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -66,6 +68,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
     /** The thread wakes up at least this often, to notice when the wall clock is set or the host's addresses change. */
     private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** How long the start waits for the endpoints of saved backends to accept or refuse a connection. */
+    private static final Duration FIRST_CHECK_WAIT = Duration.ofSeconds(1);
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
 
@@ -153,10 +158,38 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         var unused = ownAtStart.test(registry);
         // Load the certificates before configuring the proxy, or the first clients would get a self-signed certificate.
         registry.material(material);
+        checkRestoredEndpoints();
         List<SpecProblem> problems = swap();
         publish();
         thread.start();
         return problems;
+    }
+
+    /**
+     * Keeps endpoints that have stopped since the previous run out of the first spec. A request then waits for their
+     * backend, instead of being refused by an address that has never worked in this process.
+     */
+    private void checkRestoredEndpoints() {
+        List<InetSocketAddress> endpoints = registry.endpointsToCheck();
+        Map<InetSocketAddress, Boolean> results = new ConcurrentHashMap<>();
+        var unanswered = new CountDownLatch(endpoints.size());
+        for (InetSocketAddress endpoint : endpoints) {
+            output.check(endpoint, reachable -> {
+                results.put(endpoint, reachable);
+                postCheckResult(endpoint, reachable);
+                unanswered.countDown();
+            });
+        }
+        try {
+            var unused = unanswered.await(FIRST_CHECK_WAIT.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        results.forEach(registry::checked);
+    }
+
+    private void postCheckResult(InetSocketAddress endpoint, boolean reachable) {
+        mailbox.post(new Mailbox.RegistryEvent(known -> known.checked(endpoint, reachable)));
     }
 
     @Override
@@ -342,9 +375,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         }
         changed |= registry.expire();
         for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
-            output.check(
-                    endpoint,
-                    reachable -> mailbox.post(new Mailbox.RegistryEvent(known -> known.checked(endpoint, reachable))));
+            output.check(endpoint, reachable -> postCheckResult(endpoint, reachable));
         }
         routeLog.limiter().tick(clock.instant());
         problemTracker.limiter().tick(clock.instant());

@@ -47,6 +47,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -65,6 +66,8 @@ class ControlLoopTest {
 
     private volatile Set<String> known = Set.of();
     private volatile boolean servable;
+    private List<SavedBackend> saved = List.of();
+    private Set<InetSocketAddress> stopped = Set.of();
     private ControlLoop loop;
 
     private ControlLoop start(
@@ -75,6 +78,11 @@ class ControlLoopTest {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {
                 return proxy.apply(spec);
+            }
+
+            @Override
+            public void check(InetSocketAddress endpoint, Consumer<Boolean> answer) {
+                answer.accept(!stopped.contains(endpoint));
             }
 
             @Override
@@ -93,7 +101,7 @@ class ControlLoopTest {
             }
         };
         loop = new ControlLoop(registry, output, new ControlLoop.Timing(swapInterval, retryInterval), clock);
-        loop.start(TestCluster.policy(List.of()), List.of(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
+        loop.start(TestCluster.policy(List.of()), List.of(), saved, List.of(), TestCluster.NO_CERTIFICATES);
         return loop;
     }
 
@@ -137,6 +145,20 @@ class ControlLoopTest {
         assertThat(loop.status().listeners())
                 .containsExactly(
                         new ListenerStatus(ListenPort.tcp(8080), AddressText.parse("127.0.0.1:8080"), "http", true));
+    }
+
+    @Test
+    void theFirstSpecHasOnlyTheSavedEndpointsThatStillAnswer() {
+        saved = List.of(
+                new SavedBackend(backend(1), announcement(1, http("blog")), FACTS, null),
+                new SavedBackend(backend(2), announcement(1, http("blog")), FACTS, null));
+        stopped = Set.of(new InetSocketAddress("10.1.0.1", 3000));
+
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+
+        assertThat(applied.get(0).upstreams().get(0).endpoints())
+                .extracting(EndpointSpec::address)
+                .containsExactly(new InetSocketAddress("10.1.0.2", 3000));
     }
 
     @Test
