@@ -78,6 +78,24 @@ make_docker_root() {
   say "a machine with Docker and PHP is ready"
 }
 
+# The machine of a user who has nothing but Docker. It is Debian 13, because Debian 12 has no current Compose.
+make_compose_root() {
+  [[ ! -d $roots/compose ]] || return 0
+  local new=$roots/compose.new
+  make_base_root trixie
+  make_machine_root trixie
+  rm -rf --one-file-system "$new"
+  cp -a "$roots/machine-trixie" "$new"
+  cp /etc/resolv.conf "$new/etc/"
+  set_up "$new" '
+    apt-get install -y -q docker.io docker-cli docker-buildx docker-compose iptables busybox-static dbus
+    adduser admin docker'
+  : >"$new/etc/machine-id"
+  : >"$new/etc/resolv.conf"
+  mv "$new" "$roots/compose"
+  say "a machine with Docker Compose is ready"
+}
+
 # A JDK, Maven and a user. It trusts the authorities that were added to this machine, such as that of a Maven mirror.
 make_jdk_root() {
   [[ ! -d $roots/jdk ]] || return 0
