@@ -50,7 +50,7 @@ build_images() {
   quietly buildah rm --all
   quietly buildah rmi docker.io/library/scrimp-lb
   quietly podman load --input "$work/image.tar"
-  say "the images are built; they add $((($(size_of scrimp-lb) - $(size_of debian)) / 1000000)) MB to Debian"
+  say "the images are built; scrimp-lb has $(($(size_of scrimp-lb) / 1000000)) MB"
 }
 
 size_of() { podman image inspect --format '{{.Size}}' "$1"; }
@@ -60,7 +60,7 @@ engine() { in_network docker-host timeout "$patience" podman "$@"; }
 # As Docker, which gives a read-only container no /tmp.
 compose() {
   local file=$2
-  [[ $file == /* ]] || file=$docker/$file
+  [[ $file == /* ]] || file=$docker/examples/$file
   quietly in_network docker-host timeout "$patience" podman-compose --project-name "$1" --file "$file" \
     --podman-run-args=--read-only-tmpfs=false "${@:3}"
 }
@@ -82,19 +82,19 @@ check_images() {
 
   check_features
   check_one_container
-  check_fleet one compose.yaml lb:8080
+  check_fleet one three-backends.yaml lb:8080
   check_fleet two two-load-balancers.yaml lb-a:8080 lb-b:8081
 }
 
 # One container finds another one by its label. Nobody tells it the group of the socket.
 check_one_container() {
-  local socket=$work/engine.sock file=$work/one-container.yaml lb=single_lb_1 service
+  local socket=$work/engine.sock file=$work/hardened.yaml lb=single_lb_1 service
   in_network docker-host podman system service --time 0 "unix://$socket" &
   await "the socket of the engine" test -S "$socket"
   service=$(in_network docker-host ss --no-header --unix --listening --processes src "$socket" | grep -o 'pid=[0-9]*' | head -n 1)
   chgrp 4711 "$socket"
   chmod 660 "$socket"
-  sed "s|- /var/run/docker.sock:|- $socket:|" "$docker/one-container.yaml" >"$file"
+  sed "s|- /var/run/docker.sock:|- $socket:|" "$docker/examples/hardened.yaml" >"$file"
   compose single "$file" up --detach
   quietly engine run --detach --name labelled --no-healthcheck --network web --label scrimp.domains=hello.test --label scrimp.port=9000 \
     --entrypoint /opt/java/bin/java scrimp-lb-hello -cp /opt/hello Hello 9000 labelled
@@ -111,7 +111,7 @@ check_one_container() {
   stop_container $lb 40
   compose single "$file" down
   kill "${service#pid=}"
-  say "one-container.yaml: a labelled container is served, and the load balancer is not root"
+  say "hardened.yaml: a labelled container is served, and the load balancer is not root"
 }
 
 # How many backends answer 12 requests.
@@ -141,7 +141,7 @@ check_fleet() {
   say "$file: three backends answer at each load balancer, and all containers are healthy"
   check_closed "$project" "${project}_${3%:*}_1" "${3#*:}"
 
-  grace=$(sed -n 's/^ *stop_grace_period: \([0-9]*\)s/\1/p' "$docker/$file")
+  grace=$(sed -n 's/^ *stop_grace_period: \([0-9]*\)s/\1/p' "$docker/examples/$file")
   # With two load balancers, clients use the one that stays.
   each=${*: -1}
   start_load docker-host "http://127.0.0.1:${each#*:}/"
@@ -170,7 +170,7 @@ check_closed() {
   same "backends that answer beside a stranger" 3 "$(backends_at "$3")"
   quietly engine rm --force --time 0 stranger
 
-  line=$(engine exec "$2" scrimp invite)
+  line=$(engine exec "$2" scrimp invite --host "$address" | sed -n 1p)
   quietly "${run[@]}" --name guest scrimp-lb-hello --join "${line##* }" --app hello=9000@8080
   await "an answer of the invited container" prints 4 backends_at "$3"
   [[ -n $(engine exec guest ls /data/backend-credentials) ]] || fail "the invited container keeps no credential"
@@ -197,10 +197,8 @@ END
   await "the health check" engine healthcheck run features
   # The image has no curl.
   # shellcheck disable=SC2016
-  has "the metrics" jvm_memory "$(engine exec features bash -c '
-    exec 3<>/dev/tcp/127.0.0.1/9494
-    printf "GET /metrics HTTP/1.0\r\nAuthorization: Bearer %s\r\n\r\n" "$(grep ^admin-token scrimp.yaml | cut -d\" -f2)" >&3
-    cat <&3')"
+  has "the metrics" jvm_memory "$(engine exec features sh -c '
+    wget -qO- --header "Authorization: Bearer $(grep ^admin-token scrimp.yaml | cut -d\" -f2)" http://127.0.0.1:9494/metrics')"
   local file maps
   maps=$(engine exec features cat /proc/1/maps | grep -o '/.*' | sort -u)
   for file in libnetty_transport_native_epoll libnetty_tcnative /var/cache/scrimplb/classes-; do

@@ -31,10 +31,10 @@ make_machine() {
   mkdir -p "$home"/{changes,overlay,root}
   mount -t overlay -o "lowerdir=$roots/${2:-machine},upperdir=$home/changes,workdir=$home/overlay,volatile" none "$home/root"
   # Docker's overlay file system cannot be on top of another one.
-  [[ ${2:-} != docker ]] || mkdir "$home/docker"
+  [[ ! -x $home/root/usr/sbin/dockerd ]] || mkdir "$home/docker"
   echo "$1" >"$home/root/etc/hostname"
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$1" >"$home/root/etc/hosts"
-  install -D -m 644 -t "$home/root/home/admin" "$deb"
+  [[ ! -f $deb ]] || install -D -m 644 -t "$home/root/home/admin" "$deb"
   make_network "$1"
 }
 
@@ -86,5 +86,7 @@ show_journals() {
   for name in "${!init_of[@]}"; do
     echo "--- journal of $name"
     on "$name" journalctl --no-pager --lines 60 --unit 'scrimplb*'
+    # shellcheck disable=SC2016
+    [[ ! -d $work/$name/docker ]] || on "$name" sh -c 'for id in $(docker ps -aqf name=scrimp); do docker logs --tail 60 $id; done'
   done
 }

@@ -20,35 +20,34 @@ RUN --mount=type=cache,target=/root/.m2 \
 FROM ${BASE_IMAGE} AS runtime
 # The same line as above, so that it runs once if both stages are for the same processor.
 RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
-COPY app/dist/docker/java-modules /
-RUN jlink --add-modules "$(grep -v '^#' /java-modules | paste -sd,)" \
-      --strip-debug --no-header-files --no-man-pages --output /out/java \
- && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts
-# Netty would unpack its libraries into /tmp at each start, which a read-only container cannot.
-COPY --from=build /out/scrimp-proxy.jar /
-RUN jar --extract --file /scrimp-proxy.jar META-INF/native \
+RUN apt-get install -y -q --no-install-recommends busybox nano-tiny zip
+COPY app/dist/docker/java-modules app/dist/docker/make-root /
+RUN sh /make-root /out/root
+# Netty would unpack its libraries at each start, which a read-only container cannot. So they move out of the jar.
+COPY --from=build /out/scrimp-proxy.jar /out/
+RUN jar --extract --file /out/scrimp-proxy.jar META-INF/native/ \
  && mkdir /out/native \
- && cp META-INF/native/*"$(uname -m | sed s/aarch64/aarch_64/)".so /out/native/
+ && cp META-INF/native/*"$(uname -m | sed s/aarch64/aarch_64/)".so /out/native/ \
+ && zip --quiet --delete /out/scrimp-proxy.jar 'META-INF/native/*'
 
-FROM ${BASE_IMAGE} AS scrimp
+FROM scratch AS scrimp
 ARG VERSION=1.0.0
 LABEL org.opencontainers.image.title="Scrimp LB" \
       org.opencontainers.image.description="A load balancer to which backends announce their applications" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.licenses="MIT"
-COPY --from=runtime /out/java /opt/java
+COPY --from=runtime /out/root /
 COPY --from=runtime /out/native /usr/java/packages/lib
-COPY --from=build /out/scrimp-proxy.jar /usr/share/scrimplb/scrimp-proxy.jar
+COPY --from=runtime --chmod=0644 /out/scrimp-proxy.jar /usr/share/scrimplb/scrimp-proxy.jar
 COPY --chmod=0755 app/dist/scrimp app/dist/docker/with-secret /usr/bin/
 # It comes before /usr/bin/scrimp in the PATH, also for the health check and for 'docker exec'.
-COPY --chmod=0755 app/dist/docker/drop-root /usr/local/bin/scrimp
-ENV JAVA_HOME=/opt/java LANG=C.UTF-8
-# The user's number is fixed, for the owners of volumes, and high, so that it is nobody's on the host.
-RUN useradd --uid 10001 --user-group --no-log-init --home-dir /data --shell /bin/false scrimplb \
- && install -d -o scrimplb -g scrimplb /data /shared \
- && mkdir -p /config/apps.d /var/cache/scrimplb \
- && ln -s /config /etc/scrimplb \
- && scrimp jvm-options backend --archive /var/cache/scrimplb >/var/cache/scrimplb/jvm.options
+COPY --chmod=0755 app/dist/docker/entry /usr/local/bin/scrimp
+ENV PATH=/usr/local/bin:/usr/bin JAVA_HOME=/opt/java LANG=C.UTF-8
+# Without a usable class archive, every start would be slow. With -Xshare:on, Java fails instead of going without.
+RUN mkdir /data /shared && chown scrimplb:scrimplb /data /shared \
+ && scrimp jvm-options backend --archive /var/cache/scrimplb >/var/cache/scrimplb/jvm.options \
+ && grep SharedArchiveFile /var/cache/scrimplb/jvm.options \
+ && /opt/java/bin/java @/var/cache/scrimplb/jvm.options -Xshare:on -jar /usr/share/scrimplb/scrimp-proxy.jar --version
 # By number, so that an orchestrator can see that it is not root.
 USER 10001:10001
 ENV STATE_DIRECTORY=/data
@@ -61,11 +60,12 @@ EXPOSE 80 443 443/udp 8080 8443 8443/udp
 # TERM drains; give it the time ('timeouts.drain', 30 s) with --stop-timeout or stop_grace_period.
 STOPSIGNAL SIGTERM
 # The start period outlasts the wait for a missed cluster. The first success ends it.
-HEALTHCHECK --interval=15s --timeout=5s --start-period=7m --retries=3 CMD ["scrimp", "healthcheck"]
+# Most of the cost of a check is the engine's, so checks are rare. Docker 25 and later check more often during the start.
+HEALTHCHECK --interval=90s --timeout=5s --start-period=7m --retries=2 CMD ["scrimp", "healthcheck"]
 ENTRYPOINT ["scrimp"]
 CMD ["lb"]
 
-# An application with a backend beside it, here the tiny one that compose.yaml runs three times.
+# An application with a backend beside it, here the tiny one that the examples run three times.
 FROM scrimp AS hello
 COPY --from=build /out/hello /opt/hello
 COPY --chmod=0755 app/dist/docker/hello/start.sh /opt/hello/start.sh

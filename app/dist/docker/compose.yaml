@@ -1,60 +1,20 @@
-# One load balancer and three backends that find it by its name:
-#   docker compose -f app/dist/docker/compose.yaml up --build
-#   curl http://127.0.0.1:8080/
 name: scrimp
-
-x-member: &member
-  restart: unless-stopped
-  # More than the drain time.
-  stop_grace_period: 40s
-  read_only: true
-  cap_drop: [ALL]
-  security_opt: ["no-new-privileges:true"]
-  environment:
-    SCRIMP_CLUSTER_NAME: hello
-    # Only containers that mount this volume can join. 'with-secret' makes the file at the first start.
-    SCRIMP_CLUSTER_SECRET_FILE: /shared/cluster-secret
-  # The cluster's port, 9999, is published nowhere.
-  networks: [cluster]
-
 services:
   lb:
-    <<: *member
     image: scrimp-lb
-    build:
-      context: ../../..
-      dockerfile: app/dist/docker/Dockerfile
-    entrypoint: [with-secret, scrimp]
-    command: [lb]
-    # The load balancer takes three quarters of this limit. With less, it saves memory at the cost of speed.
-    # mem_limit: 256m
-    volumes:
-      - ./lb.json:/config/scrimp.json:ro
-      - data:/data
-      - secret:/shared
-    ports:
-      # PUBLISH=80 opens port 80 of every address of the host.
-      - "${PUBLISH:-127.0.0.1:8080}:8080"
-      # With certificates, add "8443:8443". For HTTP/3, also add "8443:8443/udp".
-
-  backend:
-    <<: *member
-    image: scrimp-lb-hello
-    build:
-      context: ../../..
-      dockerfile: app/dist/docker/Dockerfile
-      target: hello
-    entrypoint: [with-secret, /opt/hello/start.sh]
-    volumes:
-      - ./backend.json:/config/scrimp.json:ro
-      - secret:/shared:ro
-    deploy:
-      replicas: 3
-
+    build: {context: ../../.., dockerfile: app/dist/docker/Dockerfile}
+    pull_policy: never
+    command: lb --docker
+    env_file: [{path: .env, required: false}]
+    environment: ["SCRIMP_ADMIN_ADDRESS=0.0.0.0:9494", SCRIMP_GENERATE_ADMIN_TOKEN=true]
+    ports: ["80:80", "443:443", "443:443/udp", "9999:9999", "127.0.0.1:9494:9494"]
+    volumes: ["data:/data", "./config:/config:ro", "/var/run/docker.sock:/var/run/docker.sock"]
+    extra_hosts: ["host.docker.internal:host-gateway"]
+    uts: host # gives the load balancer the name of the machine
+    user: root # only to join the group of the socket
+    restart: unless-stopped
+    stop_grace_period: 40s
 networks:
-  cluster:
-    driver: bridge
-
+  default: {name: web, enable_ipv6: true, ipam: {config: [{subnet: "fd5c:a11b:7e3d::/64"}]}}
 volumes:
   data:
-  secret:

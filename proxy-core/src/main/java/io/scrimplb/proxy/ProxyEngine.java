@@ -328,6 +328,16 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /**
+     * Names the peers that relay clients without naming them. Their clients get the address 0.0.0.0, so that they do not
+     * inherit the trust in a private address.
+     *
+     * @param relays runs on event loops
+     */
+    public void setRelays(Predicate<InetAddress> relays) {
+        context.setRelays(relays);
+    }
+
+    /**
      * Replaces the set of banned clients, and asynchronously ends their connections and requests.
      *
      * @param banned tests, on an event loop, whether an address is banned; null if no client is banned
@@ -514,6 +524,29 @@ public final class ProxyEngine implements ProxyServer {
 
     @Override
     public boolean drain(Duration limit, boolean hurry) {
+        return drain(limit, hurry, this::isIdle);
+    }
+
+    /**
+     * Keeps serving until the requests that are now in flight have ended. WebSockets, event streams and TCP sessions do not
+     * count. Call it once, before {@link #drainRequests}.
+     *
+     * @return false if the time ran out
+     */
+    public boolean awaitRequestsInFlight(Duration limit) {
+        context.markShutdown();
+        return await(System.nanoTime() + limit.toNanos(), () -> context.active(ProxyContext.Activity.REQUEST) == 0);
+    }
+
+    /** Like {@link #drain(Duration, boolean)} in a hurry, but does not wait for WebSockets, event streams and TCP sessions. */
+    public boolean drainRequests(Duration limit) {
+        return drain(limit, true, () -> {
+            int streams = context.active(ProxyContext.Activity.STREAM);
+            return context.active() <= streams && clients.open() <= streams;
+        });
+    }
+
+    private boolean drain(Duration limit, boolean hurry, BooleanSupplier done) {
         long deadline = System.nanoTime() + limit.toNanos();
         context.drain(hurry);
         synchronized (this) {
@@ -523,11 +556,15 @@ public final class ProxyEngine implements ProxyServer {
             listeners.drain();
             boundAddresses = Map.of();
         }
-        return awaitIdle(deadline);
+        return await(deadline, done);
     }
 
-    private boolean awaitIdle(long deadlineNanos) {
-        while (context.active() > 0 || clients.open() > 0) {
+    private boolean isIdle() {
+        return context.active() <= 0 && clients.open() <= 0;
+    }
+
+    private static boolean await(long deadlineNanos, BooleanSupplier done) {
+        while (!done.getAsBoolean()) {
             if (System.nanoTime() - deadlineNanos >= 0 || Thread.currentThread().isInterrupted()) {
                 return false;
             }
@@ -553,7 +590,7 @@ public final class ProxyEngine implements ProxyServer {
         for (Loop loop : loops.loops()) {
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::abort));
         }
-        awaitIdle(System.nanoTime() + ABORT_NANOS);
+        await(System.nanoTime() + ABORT_NANOS, this::isIdle);
         tunnels.close();
         loops.close();
         compiled.tls().release();

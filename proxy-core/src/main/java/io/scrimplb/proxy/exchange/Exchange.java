@@ -559,6 +559,9 @@ public final class Exchange {
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {
             search.attempt().openEnded(head.isEventStream());
+            if (head.isEventStream()) {
+                accounting.markAsStream();
+            }
         }
         MessageBody framing = body;
         if (facts.stages != null) {
@@ -703,6 +706,7 @@ public final class Exchange {
         facts.responseEdits.selectStatus(head.status);
         responded(head.status);
         search.attempt().openEnded(true);
+        accounting.markAsStream();
         request.drop();
         endpoint = null;
         ClientStream from = client();

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
@@ -55,6 +56,8 @@ public final class ExchangeRecord {
     private long countedOut;
     private boolean counted;
 
+    private ProxyContext.Activity activity = ProxyContext.Activity.REQUEST;
+
     private int status;
     private @Nullable ErrorCause failure;
     private boolean open;
@@ -87,7 +90,15 @@ public final class ExchangeRecord {
                 ? ForwardedClient.of(head, trusted, peer)
                 : ForwardedClient.namedByLoadBalancer(head, peer);
         forwarded = !address.equals(peer);
-        resources.context().begun(resources.loop().index());
+        activity = resources.context().newRequests();
+        resources.context().begun(resources.loop().index(), activity);
+    }
+
+    /** Records that the exchange has become a WebSocket or an event stream. */
+    void markAsStream() {
+        resources.context().begun(resources.loop().index(), ProxyContext.Activity.STREAM);
+        resources.context().ended(resources.loop().index(), activity);
+        activity = ProxyContext.Activity.STREAM;
     }
 
     /** Returns the client address forwarded by a trusted proxy, or null if the peer is the client. */
@@ -216,7 +227,7 @@ public final class ExchangeRecord {
             log(of, cause, total, retries);
         } finally {
             // Mark the exchange as ended even if logging fails, or it would count as active forever.
-            resources.context().ended(loop);
+            resources.context().ended(loop, activity);
             client = null;
             facts = null;
             address = null;

@@ -283,7 +283,15 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (!initial) {
             return own || ids != null ? null : DropReason.NO_CONNECTION;
         }
-        if (resources.exchanges().context().bans().contains(sender)) {
+        if (resources
+                .exchanges()
+                .context()
+                .bans()
+                .contains(resources
+                        .exchanges()
+                        .context()
+                        .clientAt(packet.sender())
+                        .getAddress())) {
             return DropReason.REFUSED;
         }
         // Start new handshakes only if we can accept more connections. A handshake in progress may continue; the limits
@@ -358,7 +366,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             unproved.put(id, first.sender().getAddress());
             proved = () -> unproved.remove(id);
         }
-        ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
+        ClientAddresses.store(
+                connection,
+                new ProxyHeader(resources.exchanges().context().clientAt(first.sender()), first.recipient(), false));
         if (hasRoom(loop)
                 && handshakes.admits(first.sender().getAddress())
                 && port.admission().enter(connection, loop)

@@ -10,6 +10,8 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tcp.TcpSession;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
+import io.scrimplb.proxy.transport.address.ProxyHeader;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
 import org.slf4j.Logger;
@@ -42,6 +44,9 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             refuseStranger(channel);
             return;
         }
+        if (!listener.forParents()) {
+            hideRelay(channel);
+        }
         if (listener.forParents()) {
             BannedConnections.markParent(channel);
         } else if (BannedConnections.refuses(channel, listener, resources.context())) {
@@ -58,7 +63,8 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         // Apply the per-client connection limit, unless the peer is a trusted proxy that carries many clients. In that
         // case, the limit is applied later to the client named in the PROXY header.
         boolean trusted = false;
-        if (channel.remoteAddress() instanceof InetSocketAddress peer) {
+        InetSocketAddress peer = ClientAddresses.of(channel).client();
+        if (peer != null) {
             trusted = snapshot.trusted(listener).contains(peer.getAddress());
             int limit = snapshot.limits().connectionsPerClient();
             if (!trusted && !clients.admit(channel, peer.getAddress(), limit)) {
@@ -88,6 +94,16 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
                 channel.config().setAutoRead(true);
             }
             pipeline.addLast(new TcpSession(resources.loops(), resources.loop(), resources.context(), listener));
+        }
+    }
+
+    private void hideRelay(Channel channel) {
+        if (channel.remoteAddress() instanceof InetSocketAddress peer) {
+            InetSocketAddress client = resources.context().clientAt(peer);
+            if (!client.equals(peer)) {
+                ClientAddresses.store(
+                        channel, new ProxyHeader(client, (InetSocketAddress) channel.localAddress(), false));
+            }
         }
     }
 

@@ -6,14 +6,25 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StripedCounters;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.proxy.upstream.EndpointTrials;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The state shared by all connections of a proxy. Thread-safe. */
 public final class ProxyContext {
 
-    private static final int BEGUN = 0;
-    private static final int ENDED = 1;
+    /** The kinds of work in progress, which a shutdown treats differently. */
+    public enum Activity {
+        REQUEST,
+        /** A request that began after {@link #markShutdown}. */
+        LATE_REQUEST,
+        /** A WebSocket, event stream or TCP session, which may never end. */
+        STREAM
+    }
+
+    private static final InetAddress UNKNOWN_CLIENT = new InetSocketAddress("0.0.0.0", 0).getAddress();
 
     private final Supplier<Snapshot> snapshots;
     private final AccessLog accessLog;
@@ -23,6 +34,8 @@ public final class ProxyContext {
 
     private final EndpointTrials trials = new EndpointTrials();
     private volatile NetworkSet parents = NetworkSet.NONE;
+    private volatile Predicate<InetAddress> relays = address -> false;
+    private volatile Activity newRequests = Activity.REQUEST;
     private volatile boolean draining;
     private volatile long routesExpireNanos = System.nanoTime() + Long.MAX_VALUE / 2;
     private final long firstRequestNanos;
@@ -34,7 +47,7 @@ public final class ProxyContext {
         this.accessLog = accessLog;
         this.unattributed = new ApplicationCounters(RequestCounters.NO_APPLICATION, loops);
         this.bans = new BannedClients(snapshots);
-        this.activity = new StripedCounters(loops, 2);
+        this.activity = new StripedCounters(loops, Activity.values().length);
         this.firstRequestNanos = patience.toNanos();
         this.lastRequestNanos = firstRequestNanos;
     }
@@ -73,18 +86,41 @@ public final class ProxyContext {
     }
 
     /** Counts the start of an exchange or TCP session on the given loop. */
-    public void begun(int loop) {
-        activity.add(loop, BEGUN, 1);
+    public void begun(int loop, Activity kind) {
+        activity.add(loop, kind.ordinal(), 1);
     }
 
-    public void ended(int loop) {
-        activity.add(loop, ENDED, 1);
+    public void ended(int loop, Activity kind) {
+        activity.add(loop, kind.ordinal(), -1);
     }
 
     /** Number of exchanges and TCP sessions in progress. */
     public int active() {
-        long ended = activity.sum(ENDED);
-        return (int) Math.max(0, activity.sum(BEGUN) - ended);
+        return active(Activity.REQUEST) + active(Activity.LATE_REQUEST) + active(Activity.STREAM);
+    }
+
+    public int active(Activity kind) {
+        return (int) activity.sum(kind.ordinal());
+    }
+
+    /** Returns the kind of a request that begins now. */
+    public Activity newRequests() {
+        return newRequests;
+    }
+
+    /** Counts further requests separately from those in flight. They are served as before. */
+    public void markShutdown() {
+        newRequests = Activity.LATE_REQUEST;
+    }
+
+    /** @param next tests, on an event loop, whether a peer relays clients without naming them */
+    public void setRelays(Predicate<InetAddress> next) {
+        relays = next;
+    }
+
+    /** Returns the address by which a peer is judged and logged: its own, or 0.0.0.0 if it is a relay. */
+    public InetSocketAddress clientAt(InetSocketAddress peer) {
+        return relays.test(peer.getAddress()) ? new InetSocketAddress(UNKNOWN_CLIENT, peer.getPort()) : peer;
     }
 
     /**

@@ -125,7 +125,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     private void begin(Channel client, Function<Snapshot, @Nullable Upstream> lookUp) {
-        context.begun(loop.index());
+        context.begun(loop.index(), ProxyContext.Activity.STREAM);
         this.client = client;
         loop.addToSweep(this);
         loop.memory().charge(Footprint.EXCHANGE);
@@ -447,7 +447,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             // remove it later.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
-            context.ended(loop.index());
+            context.ended(loop.index(), ProxyContext.Activity.STREAM);
         }
     }
 

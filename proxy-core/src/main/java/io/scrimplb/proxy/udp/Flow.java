@@ -134,10 +134,10 @@ final class Flow {
         if (failure == null && now != upstream) {
             if (now == null || !now.name().equals(upstream.name())) {
                 fail(ErrorCause.LISTENER_GONE);
-            } else if (now.awaitsList(key.client().getAddress(), null)) {
+            } else if (now.awaitsList(port.context.clientAt(key.client()).getAddress(), null)) {
                 // The flow has already been admitted to its endpoint. The next call checks it again.
                 return true;
-            } else if (!now.admits(key.client().getAddress(), null)) {
+            } else if (!now.admits(port.context.clientAt(key.client()).getAddress(), null)) {
                 fail(ErrorCause.NOT_ALLOWED);
             } else {
                 upstream = now;

@@ -153,7 +153,7 @@ public final class UdpPort implements DatagramService, Sweepable {
      */
     private @Nullable Upstream admit(FlowKey key, InetSocketAddress sender, int port) {
         Upstream to = closed || handedOver ? null : upstream();
-        InetAddress client = key.client().getAddress();
+        InetAddress client = context.clientAt(key.client()).getAddress();
         if (to == null
                 || context.bans().contains(client)
                 || !to.admits(client, null)
@@ -283,7 +283,7 @@ public final class UdpPort implements DatagramService, Sweepable {
     @Override
     public void endForwarded(Predicate<InetAddress> banned) {
         for (Flow flow : handedOver ? List.<Flow>of() : table.inOrder()) {
-            if (banned.test(flow.key.client().getAddress())) {
+            if (banned.test(context.clientAt(flow.key.client()).getAddress())) {
                 end(flow, ErrorCause.BANNED);
             }
         }

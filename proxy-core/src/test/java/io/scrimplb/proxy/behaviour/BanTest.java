@@ -15,6 +15,7 @@ import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
@@ -64,6 +65,25 @@ class BanTest {
         assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
         proxy.server().ban(null, 0);
         assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void aRelayIsNeitherBannedNorAllowedNorTrustedByItsAddress() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        proxy.server().setRelays(InetAddress::isLoopbackAddress);
+        ban(LOOPBACK);
+        assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(200);
+
+        proxy.swap(SpecBuilder.webTo(endpoint.address())
+                .filters(new AllowSpec(List.of(LOOPBACK, BANNED)))
+                .trusted(LOOPBACK));
+        assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(403);
+        assertThat(proxy.client().get("a.test", "/", FOR_BANNED).status()).isEqualTo(403);
+
+        proxy.swap(SpecBuilder.webTo(endpoint.address())
+                .filters(new AllowSpec(List.of(BANNED)))
+                .trusted("0.0.0.0"));
+        assertThat(proxy.client().get("a.test", "/", FOR_BANNED).status()).isEqualTo(200);
     }
 
     @Test

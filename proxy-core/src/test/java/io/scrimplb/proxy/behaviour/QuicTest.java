@@ -27,12 +27,14 @@ import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.UdpEndpoint;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.testing.Part;
@@ -685,6 +687,17 @@ final class QuicTest {
 
         assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
         assertThat(client.goAways()).isNotEmpty();
+    }
+
+    @Test
+    void aRelayedClientHasNoAddress() throws Exception {
+        RecordingAccessLog log = proxy.logged();
+        proxy.start(spec().filters(new AllowSpec(List.of("127.0.0.1"))));
+        proxy.server().setRelays(InetAddress::isLoopbackAddress);
+
+        client().get(HOST, "/").body();
+
+        assertThat(log.next().error()).isEqualTo(ErrorCause.NOT_ALLOWED);
     }
 
     @Test

@@ -9,14 +9,13 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.assertj.core.api.Assertions;
-import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -76,6 +75,13 @@ class DrainIT {
     void start() throws Exception {
         rig.closing(released::countDown);
         TestEndpoint origin = rig.closing(TestEndpoint.of((request, in, out) -> {
+            if (request.target().equals("/events")) {
+                out.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
+                        .getBytes(StandardCharsets.US_ASCII));
+                out.flush();
+                in.readAllBytes();
+                return;
+            }
             if (request.target().equals("/slow")) {
                 asked.countDown();
                 released.await();
@@ -105,7 +111,10 @@ class DrainIT {
             // Both default listen ports are taken on this machine; that is told as such.
             assertThat(before.body()).contains("is not bound").doesNotContain("draining");
         }
-        try (HttpClientConnection slow = new HttpClientConnection(port)) {
+        try (HttpClientConnection slow = new HttpClientConnection(port);
+                HttpClientConnection events = new HttpClientConnection(port)) {
+            // The stream never ends, and must not delay the exit.
+            events.send("web.test", "/events");
             slow.send("web.test", "/slow");
             assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
 
@@ -114,9 +123,9 @@ class DrainIT {
                 HttpClientConnection.Reply reply = balancer.admin().get("/readyz");
                 return reply.status() == 503 && reply.body().contains("draining");
             });
-            Waiting.until(
-                    "no connection is taken any more",
-                    () -> refused(() -> HttpClientConnection.get(port, "web.test", "/")));
+            assertThat(HttpClientConnection.get(port, "web.test", "/").body())
+                    .as("no other load balancer could take this client")
+                    .isEqualTo("done");
             assertThat(balancer.process().isAlive()).isTrue();
 
             long start = System.nanoTime();
@@ -180,9 +189,5 @@ class DrainIT {
 
     private List<String> logged() throws IOException {
         return Files.readAllLines(accessLog);
-    }
-
-    private static boolean refused(ThrowingCallable request) {
-        return Assertions.catchThrowable(request) instanceof IOException;
     }
 }

@@ -6,13 +6,15 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.ScrimpSchema;
+import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.IssuedCredential;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
@@ -44,6 +46,10 @@ public final class CredentialResources {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
+    /** In the host's network, the new member has the machine's name and address, and reaches all its containers. */
+    private static final String DOCKER_RUN = "docker run -d --name scrimp --restart unless-stopped --stop-timeout 40"
+            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data scrimp-lb ";
+
     private static final int WAIT_SECONDS = 10;
     private static final String DEFAULT_TTL = "1h";
     private static final Set<String> INVITATION_FIELDS =
@@ -63,11 +69,18 @@ public final class CredentialResources {
      * The response for a new invitation.
      *
      * @param command the command to run on the invited machine
+     * @param dockerCommand the command to run instead if that machine has only Docker
      * @param hosts the addresses at which that machine looks for the load balancers
      * @param warnings what must be copied to that machine before the command is run
      */
     public record Invited(
-            String invitation, String command, String id, Instant expires, List<String> hosts, List<String> warnings) {}
+            String invitation,
+            String command,
+            String dockerCommand,
+            String id,
+            Instant expires,
+            List<String> hosts,
+            List<String> warnings) {}
 
     /**
      * The response to a revocation.
@@ -188,24 +201,55 @@ public final class CredentialResources {
                         role,
                         TokenFlags.claims(text.apply("domains"), text.apply("ports"), text.apply("addresses")),
                         ttl,
-                        text.apply("hosts").map(TokenFlags::hosts).orElse(List.of()))
+                        hosts(role, text.apply("hosts")))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
-                    String command = (ScrimpSchema.IS_PACKAGED ? "sudo scrimp " : "scrimp ")
-                            + IssuedCredential.label(role) + " --join " + invitation;
+                    String arguments = IssuedCredential.label(role) + " --join " + invitation;
                     List<String> warnings = List.of();
                     if (role == Role.LOAD_BALANCER) {
                         TlsConfig tls = loaded.get().config().loadBalancer().tls();
-                        command += acmeFlag(tls.ordering());
+                        arguments += acmeFlag(tls.ordering());
                         warnings = httpsWarnings(tls);
                     }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
                             .toList();
+                    String command = (Installation.CURRENT == Installation.JAR
+                                    ? Installation.JAR
+                                    : Installation.PACKAGE)
+                            .command(arguments);
+                    String dockerCommand = DOCKER_RUN + arguments + " --docker";
                     return ReplicatedReply.of(
                             made.replication(),
-                            new Invited(invitation, command, made.result().id(), end, hosts, warnings));
+                            new Invited(
+                                    invitation,
+                                    command,
+                                    dockerCommand,
+                                    made.result().id(),
+                                    end,
+                                    hosts,
+                                    warnings));
                 });
+    }
+
+    /** Returns the addresses for an invitation, or an empty list to use the advertised addresses. */
+    private List<Seed> hosts(Role role, Optional<String> given) {
+        LoadedConfig config = loaded.get();
+        if (!ContainerGateways.IS_BRIDGED || config.isSet("advertise-address") || config.isSet("resolver")) {
+            return given.map(TokenFlags::hosts).orElse(List.of());
+        }
+        String unknown = "this container does not know the address of its machine; ";
+        if (role == Role.LOAD_BALANCER) {
+            throw new IllegalArgumentException(unknown + "set SCRIMP_ADVERTISE_ADDRESS to it, and publish port 9999");
+        }
+        Stream<String> consoleDomains = config.config().loadBalancer().sections(RoutingHints.class).stream()
+                .flatMap(hints -> hints.consoleDomain().stream());
+        return TokenFlags.hosts(
+                given.or(consoleDomains::findFirst)
+                        .orElseThrow(
+                                () -> new IllegalArgumentException(
+                                        unknown
+                                                + "publish port 9999, and run 'scrimp invite --host HOST' with the machine's address or one of your domains")));
     }
 
     /**

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,10 +38,7 @@ public final class ReloadResource {
             lines.add(
                     "only partly in effect; these changes need a restart: " + String.join(", ", result.needRestart()));
             lines.add(
-                    role == Role.BACKEND
-                            ? "restart the backend to apply them"
-                            : "to restart a load balancer without losing requests, run 'scrimp lb --replace'"
-                                    + " with the usual flags. For the systemd service, run 'systemctl reload scrimplb'");
+                    role == Role.BACKEND ? "restart the backend to apply them" : Installation.CURRENT.restartAdvice());
         }
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these parts are not in effect:");

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.core.admin.AdminSocket;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.BoundedHttpClient;
@@ -192,7 +193,8 @@ public final class AdminClient {
         boolean withheld = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED && kind == Kind.GUESSED;
         return address
                 + (withheld
-                        ? " denied access. Run this command with sudo and the same -c FILE as the running"
+                        ? " denied access. Run this command " + Installation.CURRENT.withAccess()
+                                + ", and with the same -c FILE as the running"
                                 + " process. Alternatively, specify --admin-address; the admin-token is sent only"
                                 + " to an address that you specify"
                         : " refused the request: " + reply.text());

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.load.ConfigLoader;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.HostPort;
@@ -34,7 +35,7 @@ public final class ProcessSearch {
 
     /** The hint that follows a message such as "no load balancer responds". */
     public static final String ADVICE =
-            "run this command on a machine that runs one (as the same user or with sudo, and with the same"
+            "run this command on a machine that runs one (" + Installation.CURRENT.withAccess() + ", and with the same"
                     + " -c FILE), or"
                     + " specify the address with --admin-address";
 

@@ -4,7 +4,9 @@ import io.scrimplb.app.core.config.application.AddedDirs;
 import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.membership.TunnelMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -48,10 +50,22 @@ public record BackendConfig(
      * @param state the directory of the process's state files, which holds the default directory and the {@link AddedDirs}
      */
     public Optional<ApplicationDirectory> applicationDirectory(Optional<Path> state) {
-        Supplier<AllowedDirs> allowed = () -> AllowedDirs.of(allowedDirs)
-                .with(state.map(AddedDirs::new).map(AddedDirs::read).orElse(List.of()));
         return applicationConfigDir
                 .or(() -> state.map(path -> path.resolve(ApplicationDirectory.DEFAULT_NAME)))
-                .map(directory -> new ApplicationDirectory(directory, allowed, allowedUnits));
+                .map(directory -> directoryAt(directory, state));
+    }
+
+    /** Returns the directory into which users of the image mount application files, unless {@code application-config-dir} is set. */
+    public Optional<ApplicationDirectory> mountedDirectory(Optional<Path> state) {
+        boolean separate = Installation.CURRENT == Installation.IMAGE
+                && Files.isDirectory(ApplicationDirectory.MOUNTED)
+                && applicationConfigDir.isEmpty();
+        return separate ? Optional.of(directoryAt(ApplicationDirectory.MOUNTED, state)) : Optional.empty();
+    }
+
+    private ApplicationDirectory directoryAt(Path directory, Optional<Path> state) {
+        Supplier<AllowedDirs> allowed = () -> AllowedDirs.of(allowedDirs)
+                .with(state.map(AddedDirs::new).map(AddedDirs::read).orElse(List.of()));
+        return new ApplicationDirectory(directory, allowed, allowedUnits);
     }
 }

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.config.file.FileStamp;
 import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.HostPort;
@@ -35,12 +36,6 @@ import java.util.Optional;
 public final class ScrimpSchema {
     /** When the process started, which loads its configuration before it does anything else. */
     private static final long STARTED_MILLIS = System.currentTimeMillis();
-
-    /**
-     * Whether Scrimp was installed as a package with systemd services. The package's launcher script sets this system
-     * property.
-     */
-    public static final boolean IS_PACKAGED = Boolean.getBoolean("scrimp.packaged");
 
     static final Key<Boolean> LB = Key.of(
             "lb",
@@ -161,7 +156,7 @@ public final class ScrimpSchema {
                     "Directories that applications defined in application-config-dir may use for files"
                             + " and Unix sockets. With 'follow-links: true', symbolic links may also point into"
                             + " these directories. Default: /srv, /var/www and /run/php if Scrimp LB was installed"
-                            + " from the Debian package or the archive, otherwise none. 'scrimp add' also allows the"
+                            + " from the Debian package, the archive or the image, otherwise none. 'scrimp add' also allows the"
                             + " paths that you give it."));
     public static final Key<List<Values>> APPLICATIONS = Key.of(
             "applications",
@@ -213,7 +208,7 @@ public final class ScrimpSchema {
     private ScrimpSchema() {}
 
     private static <T> Key<T> withPackagedDefault(String text, Key<T> key) {
-        return IS_PACKAGED ? key.defaultsTo(text) : key;
+        return Installation.CURRENT == Installation.JAR ? key : key.defaultsTo(text);
     }
 
     /** Returns the type of {@code backend-config}, including the sections of the feature modules. */

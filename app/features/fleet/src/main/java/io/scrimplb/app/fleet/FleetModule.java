@@ -96,6 +96,11 @@ public final class FleetModule implements FeatureModule {
         balancer.setSpecTarget(parents::apply);
         balancer.extend(new BalancerExtension() {
             @Override
+            public boolean hasParents() {
+                return true;
+            }
+
+            @Override
             public void backendsChanged() {
                 parents.follow();
             }

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.core.process.handover.Successor;
@@ -24,6 +25,7 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.WakeProgress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -43,6 +45,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class LoadBalancer implements RunningRole {
     private static final Logger log = LoggerFactory.getLogger(LoadBalancer.class);
+
+    /** How long a lone load balancer lets requests finish after it has closed its ports. New clients are refused meanwhile. */
+    private static final Duration LAST_REQUESTS = Duration.ofSeconds(1);
 
     private final BalancerCore core;
     private final ProxyEngine proxy;
@@ -89,6 +94,9 @@ public final class LoadBalancer implements RunningRole {
                 .withTransport(settings.transport())
                 .withTokens(ClusterSetup.endpointTokens(identity.original()))
                 .withAccessLog(accessLog));
+        if (ContainerGateways.IS_BRIDGED) {
+            proxy.setRelays(new ContainerGateways(Path.of("/proc/net"))::contains);
+        }
         proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());
         LoadBalancer balancer;
         try {
@@ -189,10 +197,15 @@ public final class LoadBalancer implements RunningRole {
 
     /**
      * Shuts down gracefully. The load balancer reports "not ready", leaves the cluster and stops accepting connections.
-     * It then waits until all requests have finished or the drain timeout expires.
+     * It then waits until all requests have finished or the drain timeout expires. See {@link #drainAlone} for the
+     * exception.
      */
     @Override
     public boolean drain() {
+        boolean alone = !features.isReleased() && core.cluster().isOnlyBalancer();
+        if (alone && core.extensions().stream().noneMatch(BalancerExtension::hasParents)) {
+            return drainAlone();
+        }
         features.leave();
         if (features.isReleased()) {
             core.extensions().forEach(BalancerExtension::replaced);
@@ -205,14 +218,31 @@ public final class LoadBalancer implements RunningRole {
         Duration limit = core.drainTime();
         log.info("draining: {} in flight, waiting up to {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
-        // If this was the only load balancer, nobody serves new clients until it has restarted. In that case, tell the
-        // proxy to hurry, which keeps the outage short.
-        boolean clean = proxy.drain(limit, core.cluster().wasOnlyBalancer());
+
+        boolean clean = proxy.drain(limit, alone);
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
         for (BalancerExtension extension : core.extensions()) {
             clean &= extension.drain(limit.minusNanos(System.nanoTime() - start));
+        }
+        return clean;
+    }
+
+    /**
+     * Shuts down a load balancer that no other can stand in for. Its sites are offline from the moment it closes its ports,
+     * so it does so last, after the requests that are now in flight have ended.
+     */
+    private boolean drainAlone() {
+        Duration limit = core.drainTime();
+        log.info("draining: serving until the requests in flight have ended, for up to {} s", limit.toSeconds());
+        core.readiness().leave();
+        boolean clean = proxy.awaitRequestsInFlight(limit);
+        features.leave();
+        proxy.members().abandonHolds();
+        clean &= proxy.drainRequests(LAST_REQUESTS);
+        if (!clean) {
+            log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }
         return clean;
     }

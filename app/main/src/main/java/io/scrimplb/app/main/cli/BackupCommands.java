@@ -11,10 +11,14 @@ import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.state.Backup;
 import io.scrimplb.app.core.process.state.Restoration;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -36,18 +40,28 @@ record BackupCommands(CommandContext context) {
     /** The Linux package's directory for configuration and environment files. */
     private static final Path PACKAGE_CONFIGURATION = Path.of("/etc/scrimplb");
 
+    /** The file name that stands for standard output or input. */
+    private static final Path STANDARD_STREAM = Path.of("-");
+
+    private static final String BACKUP_IN_IMAGE = "docker compose exec -T lb scrimp backup - >scrimp.zip";
+    private static final String RESTORE_IN_IMAGE = "docker compose run --rm -T lb restore - <scrimp.zip";
+
     CommandSpec backup() {
         CommandSpec spec = CommandSpecs.create(
                 "backup",
                 "Saves the configuration and the state of this machine in one file.",
                 "",
-                "Example:  sudo scrimp backup scrimp.zip",
+                "Examples:  sudo scrimp backup scrimp.zip",
+                "           " + BACKUP_IN_IMAGE,
                 "",
                 "You do not need to stop the processes. The file contains the cluster secret and",
                 "your private keys, so it is readable only by you. Keep it safe.");
         ConfigFlags flags = new ConfigFlags(spec);
         Supplier<Optional<String>> file = CommandSpecs.argument(
-                spec, "FILE", true, "File to write. An existing file is overwritten only if it is a backup");
+                spec,
+                "FILE",
+                true,
+                "File to write, or - for standard output. An existing file is overwritten only if it is a backup");
         return CommandSpecs.runs(spec, () -> {
             Path archive = Path.of(file.get().orElseThrow());
             LoadedConfig loaded = context.locate(flags);
@@ -57,28 +71,42 @@ record BackupCommands(CommandContext context) {
             Map<Boolean, List<Path>> certificates = loaded.config().loadBalancer().tls().certificates().stream()
                     .flatMap(one -> Stream.of(one.chain(), one.key()))
                     .distinct()
-                    .collect(Collectors.partitioningBy(
-                            one -> Files.isRegularFile(one, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(one)));
+                    .collect(Collectors.partitioningBy(one -> Installation.CURRENT != Installation.IMAGE
+                            && Files.isRegularFile(one, LinkOption.NOFOLLOW_LINKS)
+                            && Files.isReadable(one)));
             paths.addAll(certificates.getOrDefault(true, List.of()));
-            checkReplaceable(archive);
+            boolean streams = archive.equals(STANDARD_STREAM);
+            if (!streams) {
+                checkReplaceable(archive);
+            } else if (context.interactive().getAsBoolean()) {
+                throw new CommandFailure(
+                        ExitCode.USAGE,
+                        "a backup cannot be written to a terminal; redirect it to a file, and pass -T to 'docker compose exec'");
+            }
+            PrintWriter report = streams ? context.err() : context.out();
             try {
                 Backup backup = Backup.take(paths, StateDirectory.usual(), archive, ContainedFile::openFile);
-                backup.write(archive);
+                if (streams) {
+                    // Unlike System.out, this stream reports errors such as a full disk.
+                    backup.write(new FileOutputStream(FileDescriptor.out));
+                } else {
+                    backup.write(archive);
+                }
                 backup.leftOut()
                         .forEach(path -> context.err()
                                 .println("scrimp: warning: " + QuotedText.printable(path.toString())
                                         + " is not a regular file and was skipped"));
-                context.out().println("Saved in " + archive + ":");
-                backup.places().forEach(place -> print(place.path(), place));
-                context.out()
-                        .println(
-                                "Not saved: your applications' directories and data, and any other files named in the configuration.");
+                report.println(streams ? "Saved:" : "Saved in " + archive + ":");
+                backup.places().forEach(place -> print(report, place.path(), place));
+                report.println("Not saved: "
+                        + (Installation.CURRENT == Installation.IMAGE ? "the Compose file, .env, /config, " : "")
+                        + "your applications' directories and data, and any other files named in the configuration.");
                 certificates
                         .getOrDefault(false, List.of())
-                        .forEach(path -> context.out().println("  " + QuotedText.printable(path.toString())));
+                        .forEach(path -> report.println("  " + QuotedText.printable(path.toString())));
                 return ExitCode.OK;
             } catch (IOException e) {
-                throw failure("nothing was saved", e);
+                throw failure("nothing was saved", e, BACKUP_IN_IMAGE);
             }
         });
     }
@@ -92,8 +120,12 @@ record BackupCommands(CommandContext context) {
         if (paths.isEmpty()) {
             throw new CommandFailure("there is no state in "
                     + ProcessSearch.directories(loaded, Role.LOAD_BALANCER).get(0)
-                    + "; run this command with sudo or as the user that runs Scrimp, and pass the same -c FILE"
+                    + "; run this command " + Installation.CURRENT.withAccess() + ", and pass the same -c FILE"
                     + " that Scrimp uses");
+        }
+        if (Installation.CURRENT == Installation.IMAGE) {
+            // Everything else is mounted from the host, and a restore could not replace it.
+            return paths;
         }
         loaded.file().ifPresent(paths::add);
         loaded.config().backend().applicationConfigDir().filter(Files::exists).ifPresent(paths::add);
@@ -121,21 +153,26 @@ record BackupCommands(CommandContext context) {
                 "Example:  sudo systemctl stop scrimplb scrimplb-backend",
                 "          sudo scrimp restore scrimp.zip",
                 "          sudo systemctl enable --now scrimplb",
+                "Docker:   " + RESTORE_IN_IMAGE,
                 "",
                 "Files are written to their original paths, so restore only your own backups.",
                 "Existing files are kept next to the restored ones.");
-        Supplier<Optional<String>> file = CommandSpecs.argument(spec, "FILE", true, "File created by 'scrimp backup'");
+        Supplier<Optional<String>> file =
+                CommandSpecs.argument(spec, "FILE", true, "File created by 'scrimp backup', or - for standard input");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only checks the backup, and lists where its files would go", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             try {
-                Backup backup = Backup.read(Path.of(file.get().orElseThrow()));
+                Path archive = Path.of(file.get().orElseThrow());
+                Backup backup = archive.equals(STANDARD_STREAM)
+                        ? Backup.read(System.in, "standard input")
+                        : Backup.read(archive);
                 Restoration restoration = new Restoration(backup, StateDirectory.usual());
                 List<Path> kept = dryRun.getAsBoolean() ? List.of() : run(restoration);
                 context.out()
                         .println((dryRun.getAsBoolean() ? "Would restore" : "Restored") + " the backup of "
                                 + backup.made().truncatedTo(ChronoUnit.SECONDS) + ":");
-                restoration.steps().forEach(step -> print(step.target(), step.place()));
+                restoration.steps().forEach(step -> print(context.out(), step.target(), step.place()));
                 kept.forEach(path -> context.out().println("The previous files are in " + path));
                 if (!dryRun.getAsBoolean()) {
                     context.out()
@@ -145,7 +182,7 @@ record BackupCommands(CommandContext context) {
                 }
                 return ExitCode.OK;
             } catch (IOException e) {
-                throw failure("not restored", e);
+                throw failure("not restored", e, RESTORE_IN_IMAGE);
             }
         });
     }
@@ -153,21 +190,22 @@ record BackupCommands(CommandContext context) {
     private static List<Path> run(Restoration restoration) throws IOException {
         Optional<Path> used = restoration.inUse();
         if (used.isPresent()) {
-            throw new CommandFailure("a process is using " + used.get()
-                    + "; stop it first (if you installed the package, run 'systemctl stop scrimplb scrimplb-backend')");
+            throw new CommandFailure("a process is using " + used.get() + "; " + Installation.CURRENT.stopAdvice());
         }
         return restoration.run();
     }
 
-    private void print(Path path, Backup.Place place) {
-        context.out()
-                .println("  " + QuotedText.printable(path.toString()) + " (" + place.files()
-                        + (place.files() == 1 ? " file)" : " files)"));
+    private static void print(PrintWriter report, Path path, Backup.Place place) {
+        report.println("  " + QuotedText.printable(path.toString()) + " (" + place.files()
+                + (place.files() == 1 ? " file)" : " files)"));
     }
 
-    private static CommandFailure failure(String consequence, IOException e) {
+    private static CommandFailure failure(String consequence, IOException e, String commandInImage) {
+        String advice = e instanceof AccessDeniedException ? "; run this with sudo" : "";
+        if (Installation.CURRENT == Installation.IMAGE) {
+            advice = "; for a file on the host, use: " + commandInImage;
+        }
         String where = e instanceof FileSystemException about ? about.getFile() + ": " : "";
-        return new CommandFailure(QuotedText.printable(consequence + ": " + where + IoErrorText.text(e)
-                + (e instanceof AccessDeniedException ? "; run this with sudo" : "")));
+        return new CommandFailure(QuotedText.printable(consequence + ": " + where + IoErrorText.text(e) + advice));
     }
 }

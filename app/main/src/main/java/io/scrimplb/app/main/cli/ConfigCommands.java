@@ -49,7 +49,7 @@ record ConfigCommands(CommandContext context) {
             notes.addAll(certificates.warnings());
             notes.addAll(ConfigWarnings.ofLogins(
                     config.config(), config.config().backend().applications()));
-            config.readApplicationFiles(ProcessSearch.stateFiles(config)).ifPresent(reading -> {
+            config.readApplicationFiles(ProcessSearch.stateFiles(config)).forEach(reading -> {
                 reading.problems().forEach(problem -> problems.add(problem.toString()));
                 notes.addAll(reading.warnings());
                 notes.addAll(ConfigWarnings.ofLogins(config.config(), reading.applications()));

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.SavedFlags;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;
@@ -51,8 +52,11 @@ record ConfigSetCommand(CommandContext context) {
             try {
                 SavedFlags.save(context.loader(), request, file);
             } catch (IOException e) {
-                throw new CommandFailure(file + " was not changed: " + IoErrorText.text(e)
-                        + (e instanceof AccessDeniedException ? "; run this with sudo" : ""));
+                String advice = e instanceof AccessDeniedException ? "; run this with sudo" : "";
+                if (Installation.CURRENT == Installation.IMAGE) {
+                    advice = "; add the flags to 'command' in the Compose file instead";
+                }
+                throw new CommandFailure(file + " was not changed: " + IoErrorText.text(e) + advice);
             }
             context.out().println("Saved in " + file + ".");
             return ExitCode.OK;

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.config.TokenFlags;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.membership.Role;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -85,11 +86,18 @@ record InviteCommand(CommandContext context) {
             context.err().println("Warning: " + stored.message());
         }
         invited.warnings().forEach(warning -> context.err().println("Warning: " + warning));
-        context.hint(
-                "\nRun this on the other machine within " + request.path("ttl").asText("1h")
-                        + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
-                        + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
-                        + "; if it cannot, specify another address with --host.");
+        String forDocker = "\nOr, on a machine with Docker and the image scrimp-lb:\n" + invited.dockerCommand();
+        if (Installation.CURRENT == Installation.IMAGE) {
+            context.out().println(forDocker);
+        } else {
+            context.hint(forDocker);
+        }
+        context.out().flush();
+        context.hint("\nRun one of these on the other machine within "
+                + request.path("ttl").asText("1h")
+                + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
+                + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
+                + "; if it cannot, specify another address with --host.");
         if (role == Role.LOAD_BALANCER) {
             context.hint("The other machines must also be able to reach its cluster port (9999 by default).\n"
                     + "Configuration files are not shared, so first copy any settings of your own, such as filters.");

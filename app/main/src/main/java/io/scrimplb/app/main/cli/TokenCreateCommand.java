@@ -14,6 +14,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
@@ -159,8 +160,8 @@ final class TokenCreateCommand {
         ClusterSecret secret = ClusterBootstrap.presentSecret(config.config())
                 .orElseThrow(() -> new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "creating a token requires the cluster secret: run this as the load balancer's user or"
-                                + " with sudo. Alternatively, pass the load balancer's configuration with -c FILE, or set"
+                        "creating a token requires the cluster secret: run this " + Installation.CURRENT.withAccess()
+                                + ". Alternatively, pass the load balancer's configuration with -c FILE, or set"
                                 + " SCRIMP_CLUSTER_SECRET or SCRIMP_CLUSTER_SECRET_FILE"));
         Claims claims = access.isPresent() && access.get() != Access.ANNOUNCE ? Claims.UNLIMITED : claims();
         Instant end = Clock.systemUTC()

@@ -87,6 +87,11 @@ public interface BalancerExtension {
     /** Called when another process has taken over and this process starts draining. */
     default void replaced() {}
 
+    /** Returns whether load balancers outside the cluster can send the clients elsewhere when this one stops. */
+    default boolean hasParents() {
+        return false;
+    }
+
     /**
      * Blocks until the extension's in-flight requests have finished. Called after the proxy's requests have finished.
      *

@@ -66,7 +66,7 @@ public final class ClusterMembership implements Feature {
     private MembershipEvents events = new MembershipEvents() {};
     private final long createdNanos = System.nanoTime();
     private volatile boolean wasWithOthers;
-    private volatile boolean wasOnlyBalancer;
+
     private volatile @Nullable SeedProvider seeds;
     private volatile @Nullable Membership membership;
     private volatile @Nullable ClusterAddress bound;
@@ -298,9 +298,9 @@ public final class ClusterMembership implements Feature {
         return ClusterSetup.threads(membership);
     }
 
-    /** Returns whether this was the only load balancer when {@link #leave} was called. */
-    public boolean wasOnlyBalancer() {
-        return wasOnlyBalancer;
+    /** Returns whether the cluster has no other load balancer at present. */
+    public boolean isOnlyBalancer() {
+        return count(Role.LOAD_BALANCER) <= 1;
     }
 
     /** Removes our address from the seed list and leaves the cluster. */
@@ -309,7 +309,7 @@ public final class ClusterMembership implements Feature {
         renewal.close();
         roster.leave(inFlight.get());
         publication.ifPresent(SeedPublication::withdraw);
-        wasOnlyBalancer = count(Role.LOAD_BALANCER) <= 1;
+
         membership().ifPresent(Membership::close);
     }
 

@@ -313,7 +313,7 @@ public enum RoutingProblem implements ProblemCode {
             "Port {name} on {machine} requires privileges",
             "The {error}.",
             "Run Scrimp as root, run 'setcap cap_net_bind_service=+ep' on the java binary, or set 'sysctl"
-                    + " net.ipv4.ip_unprivileged_port_start=0'.")),
+                    + " net.ipv4.ip_unprivileged_port_start=0'. In a Compose file, put that setting under 'sysctls'.")),
     PORT_NOT_BOUND(error(
             "listener",
             "Port {name} on {machine} cannot be opened",

@@ -59,6 +59,9 @@ public final class ApplicationDirectory {
     /** The name of the default directory, which is among the state files of the process. */
     public static final String DEFAULT_NAME = "apps.d";
 
+    /** A second directory in the image. Its files belong to the host, so commands do not change them. */
+    public static final Path MOUNTED = Path.of("/config", DEFAULT_NAME);
+
     /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
     public static final int MAX_FILES = 1000;
     /**

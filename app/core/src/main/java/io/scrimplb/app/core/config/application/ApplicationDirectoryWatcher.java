@@ -50,7 +50,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     private ApplicationDirectoryWatcher(
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
-        this.lastValid = files.map(LastValidFiles::new);
+        this.lastValid = files.map(own -> new LastValidFiles(own, directory));
         this.directory = directory;
         this.scan = new DirectoryScan(
                 directory,

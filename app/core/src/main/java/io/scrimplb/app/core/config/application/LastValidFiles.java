@@ -21,10 +21,11 @@ final class LastValidFiles {
     private final SavedState file;
     private Map<String, Content> saved = Map.of();
 
-    LastValidFiles(SavedStates files) {
+    LastValidFiles(SavedStates files, ApplicationDirectory directory) {
         this.files = files;
         this.file = files.file(
-                "application-files.json", "an application whose file is invalid will not be served after a restart");
+                directory.path().equals(ApplicationDirectory.MOUNTED) ? "mounted-files.json" : "application-files.json",
+                "an application whose file is invalid will not be served after a restart");
     }
 
     /** Reads the saved texts, keyed by file path. This method blocks. */

@@ -105,12 +105,14 @@ public record LoadedConfig(
         return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory(state);
     }
 
-    /** Reads the {@link #applicationDirectory}. Returns empty if the default directory has not been created yet. */
-    public Optional<ApplicationDirectory.Reading> readApplicationFiles(Optional<Path> state) {
-        return applicationDirectory(state)
+    /** Reads the {@link #applicationDirectory}, unless the default has not been created yet, and the mounted directory. */
+    public List<ApplicationDirectory.Reading> readApplicationFiles(Optional<Path> state) {
+        Optional<ApplicationDirectory> own = applicationDirectory(state)
                 .filter(directory ->
-                        config.backend().applicationConfigDir().isPresent() || Files.exists(directory.path()))
-                .map(ApplicationDirectory::read);
+                        config.backend().applicationConfigDir().isPresent() || Files.exists(directory.path()));
+        return Stream.concat(own.stream(), config.backend().mountedDirectory(state).stream())
+                .map(ApplicationDirectory::read)
+                .toList();
     }
 
     /**

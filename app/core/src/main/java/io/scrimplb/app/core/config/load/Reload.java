@@ -71,7 +71,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
     public Reload withApplicationFiles(Optional<SavedStates> files, LoadedConfig loaded) {
         List<String> all = new ArrayList<>(errors);
         loaded.readApplicationFiles(files.map(own -> own.path("")))
-                .ifPresent(reading -> all.addAll(lines(reading.problems())));
+                .forEach(reading -> all.addAll(lines(reading.problems())));
         return new Reload(applied, all, needRestart);
     }
 

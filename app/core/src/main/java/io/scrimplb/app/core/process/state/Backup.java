@@ -9,6 +9,7 @@ import io.scrimplb.io.Json;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
@@ -251,6 +252,13 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
     }
 
+    /** Writes the archive to a stream, and closes the stream. */
+    public void write(OutputStream out) throws IOException {
+        try (ZipOutputStream zip = new ZipOutputStream(out)) {
+            writeEntries(zip);
+        }
+    }
+
     private void writeEntries(ZipOutputStream zip) throws IOException {
         ObjectNode index =
                 JsonNodeFactory.instance.objectNode().put("format", FORMAT).put("made", made.toString());
@@ -303,6 +311,24 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
                 | DateTimeParseException e) {
             throw new FileSystemException(
                     archive.toString(), null, "is damaged, or was not created by 'scrimp backup'");
+        }
+    }
+
+    /**
+     * Like {@link #read(Path)}, for a stream. The stream is copied to a private temporary file, because the directory of a
+     * ZIP archive is at its end.
+     *
+     * @param name what error messages call the stream
+     */
+    public static Backup read(InputStream in, String name) throws IOException {
+        Path copy = Files.createTempFile("scrimp-backup", ".zip");
+        try (OutputStream out = Files.newOutputStream(copy)) {
+            in.transferTo(out);
+            return read(copy);
+        } catch (FileSystemException e) {
+            throw new FileSystemException(name, null, e.getReason());
+        } finally {
+            Files.delete(copy);
         }
     }
 

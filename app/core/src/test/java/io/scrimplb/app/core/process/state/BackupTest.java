@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.app.core.config.file.ContainedFile;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -76,6 +79,19 @@ final class BackupTest {
         assertThat(state.resolve("credentials").toFile().list()).containsExactly("own.json");
         assertThat(kept.get(0).resolve("credentials/other.json")).hasContent("a newer secret");
         assertThat(backup().places().get(0).files()).isEqualTo(1);
+    }
+
+    @Test
+    void aBackupPassesThroughStreamsAndAnEmptyStreamIsRefused() throws IOException {
+        var stream = new ByteArrayOutputStream();
+        backup().write(stream);
+        Path elsewhere = directory.resolve("elsewhere");
+
+        new Restoration(Backup.read(new ByteArrayInputStream(stream.toByteArray()), "input"), elsewhere).run();
+
+        assertThat(elsewhere.resolve("credentials/own.json")).hasContent("the secret");
+        assertThatThrownBy(() -> Backup.read(InputStream.nullInputStream(), "input"))
+                .hasMessageStartingWith("input: is damaged");
     }
 
     @Test

@@ -120,7 +120,10 @@ public final class Bans implements Feature {
 
     private boolean isBanned(InetAddress client) {
         long until = store.table().bannedUntil(client);
-        return until > 0 && until > store.nowSeconds() && !loadBalancers.contains(client);
+        return until > 0
+                && until > store.nowSeconds()
+                && !loadBalancers.contains(client)
+                && !client.isAnyLocalAddress();
     }
 
     /**

@@ -14,8 +14,10 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.CredentialRef;
@@ -173,6 +175,7 @@ public final class SessionResources {
         if (reads) {
             answer.put("name", caller.name()).put("role", access.role()).put("owner", caller.ownsProcess());
         } else {
+            answer.put("link-command", Installation.CURRENT.command("console"));
             ArrayNode ways = answer.putArray("ways").add("link").add("token");
             if (!hashes().isEmpty()) {
                 ways.add("password");
@@ -285,8 +288,8 @@ public final class SessionResources {
         if (!request.caller().ownsProcess() || !request.caller().credential().equals(CredentialRef.NONE)) {
             return now(Reply.text(
                     403,
-                    "creating a login link requires the admin-token; if you do not have that token, run 'sudo"
-                            + " scrimp console' on a load balancer"));
+                    "creating a login link requires the admin-token; if you do not have that token, run '"
+                            + Installation.CURRENT.command("console") + "' on a load balancer"));
         }
         String role = Json.parse(request.body().length == 0 ? "{}" : request.text())
                 .path("role")
@@ -300,6 +303,15 @@ public final class SessionResources {
                     409,
                     "the console is not served at any address; set admin-address or console.domain (a domain also"
                             + " needs a certificate)"));
+        }
+        if (published.isEmpty()
+                && ContainerGateways.IS_BRIDGED
+                && admin.orElseThrow().getAddress().isLoopbackAddress()) {
+            return now(Reply.text(
+                    409,
+                    "the console cannot be reached from outside this container. Set SCRIMP_CONSOLE_DOMAIN to a domain"
+                            + " with HTTPS. Alternatively, set SCRIMP_ADMIN_ADDRESS=0.0.0.0:9494 and"
+                            + " SCRIMP_GENERATE_ADMIN_TOKEN=true, and publish the port 127.0.0.1:9494:9494"));
         }
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());

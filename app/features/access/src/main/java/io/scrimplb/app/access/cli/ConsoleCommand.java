@@ -10,6 +10,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.model.problem.Installation;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
@@ -75,7 +76,9 @@ public record ConsoleCommand(CommandContext context) {
     private static String sshTarget() {
         Map<String, String> environment = System.getenv();
         String[] connection = environment.getOrDefault("SSH_CONNECTION", "").split(" ", -1);
-        return environment.getOrDefault("SUDO_USER", System.getProperty("user.name")) + "@"
+        // The image's user does not exist on the host.
+        String user = Installation.CURRENT == Installation.IMAGE ? "USER" : System.getProperty("user.name");
+        return environment.getOrDefault("SUDO_USER", user) + "@"
                 + (connection.length == 4 ? connection[2] : "THIS-MACHINE");
     }
 }

@@ -5,6 +5,8 @@ import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.config.application.ApplicationFile;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -14,6 +16,7 @@ import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.routing.local.server.HiddenHomes;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
@@ -25,6 +28,7 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -318,7 +322,29 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw new RefusedException(application.name() + " is already defined in "
                         + home.get().path());
             }
+            if (ContainerGateways.IS_BRIDGED
+                    && (change.setsTarget() || change.replaces().isPresent())) {
+                checkOutsideContainer(application);
+            }
             var unused = ask(Inquiry.Question.ADDING, application);
+        }
+    }
+
+    /** Refuses a port of this process's own container, unless an application really runs in that container. */
+    private static void checkOutsideContainer(Application application) throws RefusedException {
+        String host = application.host();
+        int port = application.applicationPort();
+        boolean own = application.hasPort()
+                && application.local().isEmpty()
+                && (host == null ? application.endpoint() == null : NetworkTypes.isLoopback(host));
+        if (own
+                && SocketTable.listeners(
+                                new InetSocketAddress("127.0.0.1", port),
+                                !application.protocol().usesTcp())
+                        .isEmpty()) {
+            throw new RefusedException("nothing listens on port " + port
+                    + " inside the container of Scrimp LB. For a port of the host, write" + " host.docker.internal:"
+                    + port + ", and for another container, NAME:" + port);
         }
     }
 

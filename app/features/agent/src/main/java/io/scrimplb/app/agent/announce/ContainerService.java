@@ -51,11 +51,25 @@ record ContainerService(ContainerWatcher watcher, String application) implements
     }
 
     @Override
+    public CompletableFuture<?> restart() {
+        return running()
+                .thenCompose(ids -> CompletableFuture.allOf(
+                        ids.isEmpty() ? start() : change(ids, "restart", watcher.engine()::restart)));
+    }
+
+    @Override
     public CompletableFuture<Boolean> isRunning() {
+        return running().thenApply(ids -> !ids.isEmpty());
+    }
+
+    private CompletableFuture<List<String>> running() {
         return inspect(watcher.containersOf(application))
                 .thenApply(all -> all.stream()
-                        .anyMatch(json -> !json.isMissingNode()
-                                && Container.of(json, Set.of()).state() != Container.State.STOPPED));
+                        .filter(json -> !json.isMissingNode())
+                        .map(json -> Container.of(json, Set.of()))
+                        .filter(container -> container.state() != Container.State.STOPPED)
+                        .map(Container::id)
+                        .toList());
     }
 
     private CompletableFuture<List<JsonNode>> inspect(List<String> ids) {

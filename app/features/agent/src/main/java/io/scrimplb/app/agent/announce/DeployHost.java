@@ -41,11 +41,7 @@ record DeployHost(
     }
 
     @Override
-    public boolean isInContainers(String application) {
-        return containers(application).isPresent();
-    }
-
-    private Optional<Service> containers(String application) {
+    public Optional<Service> containers(String application) {
         return announcer.source(application).flatMap(source -> source.containers(application));
     }
 

@@ -68,7 +68,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     @Override
     public String name() {
-        return "application-config-dir";
+        return directory.path().toString();
     }
 
     @Override

@@ -94,6 +94,10 @@ public final class HostedApplications {
         this.configured = new ConfiguredApplications(loaded);
         var applicationFiles = new ApplicationFiles(loaded, files);
         sources.add(applicationFiles);
+        config.backend()
+                .mountedDirectory(files.map(own -> own.path("")))
+                .ifPresent(directory ->
+                        sources.add(new DirectoryApplications(directory, files, Worker.named("mounted-files"))));
         sources.add(configured);
 
         if (containers.isPresent()) {

@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -322,8 +323,10 @@ final class OfferedApplications {
         var target = new HostPort(host, application.applicationPort());
         Optional<InetAddress> address = hosts.address(target);
         if (hosts.isUnknown(target)) {
-            AgentProblem code =
-                    address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : AgentProblem.APPLICATION_HOST_UNKNOWN;
+            AgentProblem unknown = ContainerGateways.IS_BRIDGED
+                    ? AgentProblem.APPLICATION_HOST_OUTSIDE_NETWORK
+                    : AgentProblem.APPLICATION_HOST_UNKNOWN;
+            AgentProblem code = address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : unknown;
             problem.accept(code.of(arg("host", host), arg("application", application.name())));
         }
         Optional<Problem> reserved = address.flatMap(LocalUpstream::addressRefusal);

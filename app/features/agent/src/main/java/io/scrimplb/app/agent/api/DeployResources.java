@@ -14,6 +14,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
@@ -45,7 +46,7 @@ public final class DeployResources {
     private static final long WAIT_SECONDS = 15;
 
     private static final Set<String> FIELDS =
-            Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams");
+            Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams", "restart-containers");
 
     /** The allowed range for the timeout of a deploy step. */
     public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
@@ -89,9 +90,11 @@ public final class DeployResources {
     }
 
     private Reply begin(AdminRequest request) throws IOException {
+        JsonNode body;
         DeployRequest wanted;
         try {
-            wanted = read(Json.parse(request.body()));
+            body = Json.parse(request.body());
+            wanted = read(body);
         } catch (JsonProcessingException notJson) {
             return Reply.text(400, "the body is not JSON");
         } catch (BadValueException bad) {
@@ -102,6 +105,9 @@ public final class DeployResources {
         Optional<Reply> refusal = wanted.target().flatMap(target -> refusal(request.caller(), target));
         if (refusal.isPresent()) {
             return refusal.get();
+        }
+        if (body.path("restart-containers").asBoolean()) {
+            return answer(deploys.restartContainers(request.variable("name"), wanted), DeployResources::ok);
         }
         return answer(deploys.begin(request.variable("name"), wanted), DeployResources::ok);
     }
@@ -115,7 +121,7 @@ public final class DeployResources {
             return Optional.of(Reply.text(
                     403,
                     "a directory or socket can be specified only on the machine itself; run 'scrimp"
-                            + " deploy' there, as the user that runs the process or with sudo"));
+                            + " deploy' there, " + Installation.CURRENT.withAccess()));
         }
         if (!caller.ownsProcess()) {
             return Optional.of(Reply.text(

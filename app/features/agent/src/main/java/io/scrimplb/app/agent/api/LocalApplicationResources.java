@@ -15,6 +15,7 @@ import io.scrimplb.app.core.config.application.ApplicationFile;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
@@ -206,7 +207,7 @@ public final class LocalApplicationResources {
             return Reply.text(
                     403,
                     "a directory, list file, socket or unit can be set only on the machine itself; run 'scrimp add'"
-                            + " or 'scrimp edit' there, as the user that runs the process or with sudo");
+                            + " or 'scrimp edit' there, " + Installation.CURRENT.withAccess());
         }
         if (revision.filter(seen -> !seen.equals(change.before().revision())).isPresent()) {
             return outdated(change.before().path().toString());

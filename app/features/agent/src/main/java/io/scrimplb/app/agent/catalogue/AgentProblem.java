@@ -43,6 +43,12 @@ public enum AgentProblem implements ProblemCode {
             "An application on {machine} is not served",
             "The host {host} of {application} cannot be resolved.",
             "Correct its address, or fix the DNS server.")),
+    APPLICATION_HOST_OUTSIDE_NETWORK(error(
+            "definitions",
+            "An application on {machine} is not served",
+            "The host {host} of {application} cannot be resolved in the container of Scrimp LB.",
+            "If it is a container, start it in a network of Scrimp LB. For host.docker.internal, add"
+                    + " 'extra_hosts: [host.docker.internal:host-gateway]' to the service of Scrimp LB.")),
     APPLICATION_HOST_STALE(error(
             "definitions",
             "An application on {machine} may have an outdated address",
@@ -57,9 +63,14 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "{machine} cannot find its container engine",
             "Containers cannot be listed: {error}.",
-            "Start the engine (for Podman: systemctl enable --now podman.socket) and mount its socket. If the"
+            "Start the engine (for Podman: systemctl enable --now podman.socket). If the"
                     + " socket is elsewhere,"
                     + " correct DOCKER_HOST or docker.socket.")),
+    ENGINE_NOT_MOUNTED(error(
+            "docker",
+            "{machine} cannot use its container engine",
+            "Containers cannot be listed: {error}.",
+            "Give the container of Scrimp LB the volume /var/run/docker.sock:/var/run/docker.sock, and 'user: root'.")),
     ENGINE_UNREACHABLE(error(
             "docker",
             "{machine} cannot reach its container engine",
@@ -71,8 +82,7 @@ public enum AgentProblem implements ProblemCode {
             "{machine} cannot reach its container engine",
             "The engine at {socket} refuses access ({error}). Until access is granted, Scrimp LB"
                     + " keeps using its last list of containers and does not notice when one starts or stops.",
-            "Add the user {user} to the group of that socket (in a container, use --group-add), and restart"
-                    + " Scrimp LB.")),
+            "Add the user {user} to the group of that socket, and restart" + " Scrimp LB.")),
     CONTAINER_NOT_INSPECTED(error(
             "docker",
             "A container on {machine} cannot be inspected",
@@ -100,6 +110,12 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} is not served",
             "Scrimp LB has no network route to the container {container} of {application}.",
             "Publish its port (-p 127.0.0.1::{port}), or run Scrimp LB in a container on the same network.")),
+    CONTAINER_IN_OTHER_NETWORK(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} of {application} has no network in common with Scrimp LB.",
+            "Add {network} to the 'networks' of its service. If that is in another Compose file, also declare"
+                    + " {network} there with 'external: true'.")),
     CONTAINER_PORT_CLOSED(error(
             "docker",
             "A container on {machine} is not served",

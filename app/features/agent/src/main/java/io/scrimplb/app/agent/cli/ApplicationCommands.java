@@ -19,6 +19,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.io.IoErrorText;
@@ -275,8 +276,8 @@ public record ApplicationCommands(CommandContext context) {
     static ProcessSearch search(CommandContext context, ConfigFlags flags) throws ConfigException {
         ProcessSearch search = ProcessSearch.of(context.locate(flags));
         if (search.all().isEmpty()) {
-            throw new CommandFailure("no load balancer or backend responds at " + search.places()
-                    + "; start one with 'scrimp lb', or " + ProcessSearch.ADVICE);
+            throw new CommandFailure("no load balancer or backend responds at " + search.places() + "; "
+                    + Installation.CURRENT.startAdvice() + ", or " + ProcessSearch.ADVICE);
         }
         return search;
     }

@@ -64,7 +64,7 @@ public record DeployCommand(CommandContext context) {
                 .arity("0..*")
                 .paramLabel("COMMAND")
                 .type(String[].class)
-                .description("Command that restarts the application, given after --")
+                .description("Command that restarts the application, given after --. Containers need none")
                 .build();
         spec.addPositional(command);
         // Each of these options is sent as a request field of the same name.
@@ -152,7 +152,10 @@ public record DeployCommand(CommandContext context) {
                 body.put(option.longestName().substring(2), value.toString());
             }
         }
-        if (program.isEmpty() != body.has("to")) {
+        if (program.isEmpty() && !body.has("to")) {
+            body.put("restart-containers", true);
+        }
+        if (!program.isEmpty() && body.has("to")) {
             throw new ParameterException(
                     spec.commandLine(),
                     "use either '--to TARGET' to move the application or '-- COMMAND' to restart it");

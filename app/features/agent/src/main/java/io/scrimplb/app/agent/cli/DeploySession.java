@@ -10,6 +10,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.Terminal;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;
@@ -110,6 +111,11 @@ final class DeploySession {
             context.err()
                     .println("scrimp: " + command.get(0) + " cannot be started: "
                             + Objects.requireNonNullElse(e.getCause(), e).getMessage());
+            if (Installation.CURRENT == Installation.IMAGE) {
+                context.err()
+                        .println(
+                                "scrimp: the command runs inside the container of Scrimp LB; to restart the application's containers, leave it out");
+            }
             return NOT_STARTED;
         }
         try {

@@ -236,9 +236,8 @@ public record DrainCommand(CommandContext context) {
     static String unreachable(List<String> names) {
         return "cannot confirm the drain, because unreachable load balancers may still be sending requests: "
                 + String.join(", ", names)
-                + "; try again later. If a load balancer has been removed permanently, run this on a"
-                + " remaining load balancer: sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X"
-                + " DELETE localhost/api/v1/load-balancers/NAME";
+                + "; try again later. If a load balancer has been removed permanently, send DELETE to"
+                + " /api/v1/load-balancers/NAME on a remaining load balancer";
     }
 
     private static String unanswered(Progress status) {

@@ -136,7 +136,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     /**
      * Returns a network of the container in which this process runs, or empty if this process is not in a container.
      */
-    private Optional<Container.Network> ownNetwork(Collection<Container> all) {
+    Optional<Container.Network> ownNetwork(Collection<Container> all) {
         return all.stream()
                 .flatMap(container -> container.networking().networks().stream())
                 .filter(network -> !network.address().isLoopbackAddress() && interfaces.containsKey(network.address()))

@@ -145,6 +145,8 @@ final class ContainerTable {
     /** The applications that had a ready container in the last result. */
     private Set<String> ready = Set.of();
 
+    private Optional<String> ownNetwork = Optional.empty();
+
     /** When each application lost its last ready container, if that was less than {@link #REPLACEMENT} ago. */
     private final Map<String, Instant> interruptions = new HashMap<>();
 
@@ -323,6 +325,11 @@ final class ContainerTable {
         }
     }
 
+    /** @param name a network of the container in which this process runs; empty if it runs on the host */
+    void setOwnNetwork(Optional<String> name) {
+        ownNetwork = name;
+    }
+
     List<Container> containers() {
         return entries.values().stream().map(entry -> entry.container).toList();
     }
@@ -495,7 +502,7 @@ final class ContainerTable {
                         arg("container", QuotedText.printable(newest.container.name())), arg("application", name)));
     }
 
-    private static Optional<Problem> trouble(Entry entry, String name, Application definition, Instant now) {
+    private Optional<Problem> trouble(Entry entry, String name, Application definition, Instant now) {
         String container = QuotedText.printable(entry.container.name());
         int port = definition.applicationPort();
         boolean tcp = definition.protocol().usesTcp();
@@ -506,6 +513,10 @@ final class ContainerTable {
             AgentProblem code =
                     state == State.UNHEALTHY ? AgentProblem.CONTAINER_UNHEALTHY : AgentProblem.CONTAINER_STILL_STARTING;
             return Optional.of(code.of(arg("container", container), arg("application", name)));
+        }
+        if (tried != null && tried.isEmpty() && ownNetwork.isPresent()) {
+            return Optional.of(AgentProblem.CONTAINER_IN_OTHER_NETWORK.of(
+                    arg("container", container), arg("application", name), arg("network", ownNetwork.get())));
         }
         if (tried != null && tried.isEmpty()) {
             return Optional.of(AgentProblem.CONTAINER_UNREACHABLE.of(

@@ -15,6 +15,7 @@ import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Backoff;
@@ -226,7 +227,10 @@ public final class ContainerWatcher implements AutoCloseable {
             usesUnixSocket = socket instanceof UnixDomainSocketAddress;
             engine.use(socket);
         } catch (IOException e) {
-            lost(AgentProblem.ENGINE_NOT_FOUND.of(arg("error", String.valueOf(e.getMessage()))));
+            AgentProblem code = Installation.CURRENT == Installation.IMAGE
+                    ? AgentProblem.ENGINE_NOT_MOUNTED
+                    : AgentProblem.ENGINE_NOT_FOUND;
+            lost(code.of(arg("error", String.valueOf(e.getMessage()))));
             return;
         }
         subscription = engine.follow(new EngineClient.Events() {
@@ -246,6 +250,9 @@ public final class ContainerWatcher implements AutoCloseable {
     private Problem outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
         String socket = QuotedText.printable(place);
+        if (usesUnixSocket && isDenied(failure) && Installation.CURRENT == Installation.IMAGE) {
+            return AgentProblem.ENGINE_NOT_MOUNTED.of(arg("error", reason));
+        }
         return usesUnixSocket && isDenied(failure)
                 ? AgentProblem.ENGINE_ACCESS_DENIED.of(
                         arg("socket", socket), arg("error", reason), arg("user", System.getProperty("user.name")))
@@ -503,8 +510,9 @@ public final class ContainerWatcher implements AutoCloseable {
             update();
             return;
         }
-        List<Way> ways = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels)
-                .to(port.container(), port.number(), port.udp(), table.containers());
+        var networks = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels);
+        table.setOwnNetwork(networks.ownNetwork(table.containers()).map(Container.Network::name));
+        List<Way> ways = networks.to(port.container(), port.number(), port.udp(), table.containers());
         var unused = (port.udp() ? firstNotClosed(ways) : firstOpen(ways, false))
                 .thenAcceptAsync(
                         found -> {

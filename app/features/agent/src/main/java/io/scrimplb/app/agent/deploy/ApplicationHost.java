@@ -24,8 +24,8 @@ public interface ApplicationHost {
     /** Returns where the application is defined, with one entry for each kind of source that has it. */
     List<String> sourcesOf(String application);
 
-    /** Returns whether the application's endpoints are containers. */
-    boolean isInContainers(String application);
+    /** Returns the containers that are the application's endpoints, if it has any. */
+    Optional<Service> containers(String application);
 
     /** Announces the applications with the overrides in {@code overlay}, such as a new port set by a deploy. */
     void use(Overlay overlay);

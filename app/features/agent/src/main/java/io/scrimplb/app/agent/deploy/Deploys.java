@@ -148,11 +148,28 @@ public final class Deploys implements Feature, MembershipEvents {
      * future fails with {@link DeployRefused} if the request is rejected.
      */
     public CompletableFuture<DeployStatus> begin(String application, DeployRequest request) {
+        return begin(application, request, Optional.empty());
+    }
+
+    /** Like {@link #begin}, but this process restarts the application's containers, so the caller runs no command. */
+    public CompletableFuture<DeployStatus> restartContainers(String application, DeployRequest request) {
+        Optional<Service> containers = host.containers(application);
+        if (containers.isEmpty()) {
+            return CompletableFuture.failedFuture(
+                    DeployRefused.because(
+                            application
+                                    + " has no containers to restart; use either '--to TARGET' to move the application or '-- COMMAND' to restart it"));
+        }
+        return begin(application, request, containers);
+    }
+
+    private CompletableFuture<DeployStatus> begin(
+            String application, DeployRequest request, Optional<Service> containers) {
         return worker.submit(() -> {
             long now = nanoTime.getAsLong();
             List<Application> defined = definitionForDeploy(application);
             Deploy deploy = request.target().isEmpty()
-                    ? new RestartDeploy(host, sleepers, records, defined, request, now)
+                    ? new RestartDeploy(host, sleepers, records, defined, request, containers, now)
                     : switchTo(defined, request, now);
             for (String affected : deploy.applications()) {
                 checkNotDeploying(affected);
@@ -202,13 +219,13 @@ public final class Deploys implements Feature, MembershipEvents {
 
     private Deploy switchTo(List<Application> defined, DeployRequest request, long now) throws DeployRefused {
         String name = defined.get(0).name();
-        if (host.isInContainers(name) || Overlay.sleepOf(defined).isPresent()) {
+        if (host.containers(name).isPresent() || Overlay.sleepOf(defined).isPresent()) {
             throw DeployRefused.because(name
-                    + (host.isInContainers(name)
+                    + (host.containers(name).isPresent()
                             ? " is served by containers"
                             : " is stopped and started through its systemd unit")
                     + ", so it cannot move to another target; to restart it in place, use scrimp deploy " + name
-                    + " -- COMMAND");
+                    + (host.containers(name).isPresent() ? "" : " -- COMMAND"));
         }
         DeployRecord record = records.of(defined);
         String named = request.target().orElseThrow();

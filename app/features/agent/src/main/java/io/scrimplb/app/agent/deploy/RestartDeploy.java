@@ -3,14 +3,18 @@ package io.scrimplb.app.agent.deploy;
 import io.scrimplb.app.agent.deploy.DeployStatus.State;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.condition.FleetUsage;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.ApplicationUsage;
 import io.scrimplb.membership.HoldMode;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * A deploy in which the load balancers queue an application's requests while a command restarts the application. Each
@@ -41,6 +45,12 @@ final class RestartDeploy implements Deploy {
     /** An endpoint of each application that the restart interrupts, by application name. */
     private final Map<String, Application> affected;
 
+    /** What this process restarts; empty if the caller runs a command. */
+    private final Optional<Service> containers;
+
+    /** Completes when {@link #containers} have been restarted. */
+    private CompletableFuture<?> restarted = new CompletableFuture<>();
+
     private Phase phase = Phase.DRAINING;
     private Duration healthLimit = Duration.ZERO;
     private boolean interrupted;
@@ -51,7 +61,9 @@ final class RestartDeploy implements Deploy {
             DeployRecords records,
             List<Application> defined,
             DeployRequest request,
+            Optional<Service> containers,
             long nowNanos) {
+        this.containers = containers;
         this.host = host;
         this.sleepers = sleepers;
         this.records = records;
@@ -160,12 +172,25 @@ final class RestartDeploy implements Deploy {
                 progress.say(DeployProgress.streams(streams) + " open, which the restart will close");
             }
             phase = Phase.RUNNING;
-            progress.next(State.HOLDING, nowNanos);
+            progress.next(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
+            containers.ifPresent(service -> {
+                progress.say("restarting the " + service.name());
+                restarted = service.restart();
+            });
         }
     }
 
     private void watchCommand(long nowNanos) {
-        if (progress.hasTaken(request.timeout(), nowNanos)) {
+        if (restarted.isDone()) {
+            try {
+                restarted.join();
+                commandEnded(true, nowNanos);
+            } catch (CompletionException e) {
+                progress.end(
+                        State.FAILED,
+                        name + " was not restarted: " + IoErrorText.text(Objects.requireNonNullElse(e.getCause(), e)));
+            }
+        } else if (progress.hasTaken(request.timeout(), nowNanos)) {
             progress.end(
                     State.FAILED,
                     "the command took more than " + request.timeout().toSeconds() + " s. Requests to " + name

@@ -24,6 +24,11 @@ public interface Service {
     /** Stops the service. The future completes when the service has exited. */
     CompletableFuture<?> stop();
 
+    /** Restarts the service, or starts it if it is stopped. */
+    default CompletableFuture<?> restart() {
+        return stop().thenCompose(stopped -> start());
+    }
+
     CompletableFuture<Boolean> isRunning();
 
     /** Looks up the service that runs a local application. */

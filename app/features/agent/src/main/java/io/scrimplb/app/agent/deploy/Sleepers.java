@@ -81,7 +81,7 @@ final class Sleepers {
         boolean needed = sleeper.applications().stream()
                 .anyMatch(name -> definitions.containsKey(name)
                         && !byApplication.containsKey(name)
-                        && !host.isInContainers(name));
+                        && host.containers(name).isEmpty());
         if (needed && !sleeper.isAwake()) {
             var unused = sleeper.service().start().whenComplete((started, failure) -> {
                 if (failure != null) {

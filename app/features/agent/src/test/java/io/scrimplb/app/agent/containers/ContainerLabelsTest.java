@@ -14,6 +14,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,6 +63,21 @@ final class ContainerLabelsTest {
                 .asString()
                 .containsPattern("^[^:]*: (The )?container web")
                 .contains(words);
+    }
+
+    @Test
+    void theLabelsOfTheRecipesAreValid() throws IOException {
+        List<String> services = Pattern.compile("(?m)(^ +scrimp[.].*\n)+")
+                .matcher(Files.readString(Path.of("docs/how-to/recipes.md")))
+                .results()
+                .map(MatchResult::group)
+                .toList();
+
+        assertThat(services)
+                .isNotEmpty()
+                .allSatisfy(labels -> only(read(labels.lines()
+                        .map(line -> line.strip().replaceFirst(": ", "=").replace("\"", ""))
+                        .toArray(String[]::new))));
     }
 
     @Test

@@ -67,6 +67,29 @@ class DeploysTest {
     }
 
     @Test
+    void containersAreRestartedOnceNoRequestIsInFlight() {
+        host.inContainers = true;
+        host.first.requests.put("3000", 1);
+        id = host.result(host.deploys.restartContainers("blog", restart())).id();
+        follow(MOMENT);
+        assertThat(host.commands).isEmpty();
+
+        host.first.requests.clear();
+
+        assertThat(follow(Duration.ofSeconds(20)).state()).isEqualTo(State.DONE);
+        assertThat(host.commands).containsExactly("stop", "start");
+    }
+
+    @Test
+    void aRestartThatTheEngineRefusesReleasesTheRequests() {
+        host.inContainers = true;
+        host.refusal = Optional.of("403 Forbidden");
+        id = host.result(host.deploys.restartContainers("blog", restart())).id();
+
+        assertFailed(follow(MOMENT), "blog was not restarted: 403 Forbidden");
+    }
+
+    @Test
     void aRestartAlsoHoldsTheOtherApplicationsOnThePort() {
         Application admin = SimulatedHost.application("admin", 3000, Optional.empty());
         host.define(

@@ -66,6 +66,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     List<String> members = List.of("lb1", "lb2");
     List<String> unreachable = List.of();
     boolean running = true;
+    boolean inContainers;
     Optional<String> refusal = Optional.empty();
     Map<String, HoldMode> modes = Map.of();
     Set<String> failedToStart = Set.of();
@@ -176,8 +177,8 @@ final class SimulatedHost implements ApplicationHost, Service {
     }
 
     @Override
-    public boolean isInContainers(String application) {
-        return false;
+    public Optional<Service> containers(String application) {
+        return inContainers ? Optional.of(this) : Optional.empty();
     }
 
     @Override

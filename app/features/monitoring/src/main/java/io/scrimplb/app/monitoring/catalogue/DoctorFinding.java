@@ -192,13 +192,12 @@ public enum DoctorFinding implements ProblemCode {
             "limits",
             "The limit on open files is too low",
             "The limit on open files is {limit}, which is too low for {connections} connections.",
-            "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n), or lower"
-                    + " limits.connections.")),
+            "Raise the limit ({advice}), or lower" + " limits.connections.")),
     FILE_LIMIT_NEAR(error(
             "limits",
             "The process is running out of file descriptors",
             "{open} of {limit} files are open. Once the limit is reached, new connections will be" + " refused.",
-            "Raise the limit (LimitNOFILE={needed} in the systemd unit, or ulimit -n).")),
+            "Raise the limit ({advice}).")),
     CONNECTION_LIMIT_NEAR(warning(
             "limits",
             "The connection limit is nearly reached",

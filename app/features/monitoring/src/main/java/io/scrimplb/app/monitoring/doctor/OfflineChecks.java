@@ -64,7 +64,7 @@ public final class OfflineChecks {
         loaded.skipped().forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(arg("error", problem))));
         loaded.warnings()
                 .forEach(warning -> findings.add(DoctorFinding.CONFIGURATION_WARNING.of(arg("warning", warning))));
-        loaded.readApplicationFiles(ProcessSearch.stateFiles(loaded)).ifPresent(reading -> {
+        loaded.readApplicationFiles(ProcessSearch.stateFiles(loaded)).forEach(reading -> {
             reading.problems()
                     .forEach(problem -> findings.add(DoctorFinding.CONFIGURATION_ERROR.of(arg("error", problem))));
             reading.warnings()

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.lang.management.ManagementFactory;
@@ -43,12 +44,13 @@ final class ProcessCheck {
 
     static Problem files(long open, long max, int maxConnections) {
         long needed = (long) maxConnections * FILES_PER_CONNECTION + OWN_FILES;
+        String advice = Installation.CURRENT.openFilesAdvice(needed);
         if (open > NEAR * max) {
-            return DoctorFinding.FILE_LIMIT_NEAR.of(arg("open", open), arg("limit", max), arg("needed", needed));
+            return DoctorFinding.FILE_LIMIT_NEAR.of(arg("open", open), arg("limit", max), arg("advice", advice));
         }
         return needed > max
                 ? DoctorFinding.FILE_LIMIT_LOW.of(
-                        arg("limit", max), arg("connections", maxConnections), arg("needed", needed))
+                        arg("limit", max), arg("connections", maxConnections), arg("advice", advice))
                 : DoctorFinding.FILE_LIMIT_SUFFICIENT.of(arg("limit", max), arg("connections", maxConnections));
     }
 

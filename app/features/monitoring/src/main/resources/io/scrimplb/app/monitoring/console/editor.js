@@ -450,9 +450,10 @@ function Command({ name, invitation, flag, domain, machines: before }) {
       ${
         invitation
           ? html`
-        <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
+        <${Invitation} ...${invitation} flags=" --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
-          : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`
+          : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />
+        <p class="dim">With Compose, write <code>docker compose exec lb</code> for <code>sudo</code>.</p>`
       }
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}

@@ -143,7 +143,7 @@ async function logIn({ token, ...credentials }) {
   throw session.error ?? new Error('The token is wrong, or has expired.');
 }
 
-function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }) {
+function LoginPage({ ways = [], 'login-url': loginUrl, 'link-command': linkCommand = 'scrimp console', error: first, onSession }) {
   const [values, field] = useFields({ user: '', password: '', token: '' });
   const [error, setError] = useState(first);
   const submit = credentials => event => {
@@ -169,7 +169,7 @@ function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }
           <button class=${loginUrl ? '' : 'main'}>Log in</button>
         </form>`
       }
-      <p>Run <code>sudo scrimp console</code> on the load balancer. It prints a link that logs you in.</p>
+      <p>Run <code>${linkCommand}</code> on the load balancer. It prints a link that logs you in.</p>
       <details>
         <summary>Use a token</summary>
         <form onSubmit=${submit({ token: values.token })}>

@@ -15,6 +15,7 @@ paths:
                   role: {enum: [operator, viewer]}
                   owner: {type: boolean, description: Whether the caller may invite machines and add applications on this machine}
                   ways: {type: array, items: {enum: [link, token, password]}}
+                  link-command: {type: string, description: The command that prints a login link}
                   login-url: {type: string, description: URL that takes a browser through the login and then to /#/login/TICKET}
     post:
       summary: Start a session, with a ticket or with a user name and password

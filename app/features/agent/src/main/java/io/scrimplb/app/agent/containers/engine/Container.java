@@ -67,7 +67,7 @@ public record Container(
             Map<Integer, List<InetSocketAddress>> publishedUdp) {}
 
     /** A container's address and gateway in one network. */
-    public record Network(InetAddress address, Optional<InetAddress> gateway) {}
+    public record Network(String name, InetAddress address, Optional<InetAddress> gateway) {}
 
     private static final Pattern TCP_PORT = Pattern.compile("([0-9]{1,5})(?:/tcp)?");
     private static final Pattern UDP_PORT = Pattern.compile("([0-9]{1,5})/udp");
@@ -178,10 +178,8 @@ public record Container(
         List<Network> networks = new ArrayList<>();
         for (List<String> keys :
                 List.of(List.of("IPAddress", "Gateway"), List.of("GlobalIPv6Address", "IPv6Gateway"))) {
-            for (JsonNode network : byName.values()) {
-                address(network, keys.get(0))
-                        .ifPresent(own -> networks.add(new Network(own, address(network, keys.get(1)))));
-            }
+            byName.forEach((name, network) -> address(network, keys.get(0))
+                    .ifPresent(own -> networks.add(new Network(name, own, address(network, keys.get(1))))));
         }
         return new Networking(
                 json.path("HostConfig").path("NetworkMode").asText(""),

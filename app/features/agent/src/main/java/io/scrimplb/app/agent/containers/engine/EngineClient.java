@@ -110,6 +110,11 @@ public final class EngineClient implements AutoCloseable {
         return send(HttpMethod.POST, "/containers/" + id + "/stop", new Exchange(null), CHANGE);
     }
 
+    /** Restarts a container. Unlike {@link #stop}, this keeps a container that was created with {@code --rm}. */
+    public CompletableFuture<?> restart(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/restart", new Exchange(null), CHANGE);
+    }
+
     /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
     public CompletableFuture<?> follow(Events events) {
         return send(HttpMethod.GET, "/events", new Exchange(events), ANSWER);

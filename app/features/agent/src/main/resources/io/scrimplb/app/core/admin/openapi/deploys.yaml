@@ -32,6 +32,7 @@ paths:
                 timeout: {type: string, example: 60s}
                 drain-timeout: {type: string, example: 30s}
                 wait-for-streams: {type: boolean}
+                restart-containers: {type: boolean, description: Restarts the containers of the application while the requests are held}
       responses:
         "200": {$ref: "#/components/responses/Deploy"}
         default: {$ref: "#/components/responses/Error"}

@@ -136,6 +136,7 @@ components:
               missing: {type: object, additionalProperties: {type: string}}
               invitation: {type: string, description: A new invitation}
               command: {type: string, description: What to run on the other machine}
+              docker-command: {type: string, description: What to run instead if it has only Docker}
               expires: {type: string, format: date-time, description: When the invitation expires}
               id: {type: string, description: The id of the invitation}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}

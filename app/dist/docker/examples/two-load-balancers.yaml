@@ -1,5 +1,5 @@
 # Two load balancers and three backends. Nobody knows a name or an address: they meet in a shared folder.
-#   docker compose -f app/dist/docker/two-load-balancers.yaml up --build
+#   docker compose -f app/dist/docker/examples/two-load-balancers.yaml up --build
 #   curl http://127.0.0.1:8080/ http://127.0.0.1:8081/
 name: scrimp-two
 
@@ -19,7 +19,7 @@ x-member: &member
 x-load-balancer: &load-balancer
   <<: *member
   build:
-    context: ../../..
+    context: ../../../..
     dockerfile: app/dist/docker/Dockerfile
   entrypoint: [with-secret, scrimp]
   command: [lb]
@@ -39,7 +39,7 @@ services:
     <<: *member
     image: scrimp-lb-hello
     build:
-      context: ../../..
+      context: ../../../..
       dockerfile: app/dist/docker/Dockerfile
       target: hello
     entrypoint: [with-secret, /opt/hello/start.sh]

@@ -1,5 +1,5 @@
 # One container that serves the other containers of this machine by their labels:
-#   docker compose -f app/dist/docker/one-container.yaml up -d
+#   docker compose -f app/dist/docker/examples/hardened.yaml up -d
 # Attach your containers to the network 'web', and give each a label such as scrimp.domains=blog.example.com.
 name: scrimp
 

@@ -1,0 +1,77 @@
+"""For compose.sh.
+
+compose.py serve ADDRESS PORT       answers with the client's address, slowly at /slow, and accepts WebSockets
+compose.py outage ADDRESS HOST FILE holds a WebSocket open, and creates FILE. Once the WebSocket has been closed and
+                                    requests succeed again, prints the times of the answers around the longest pause
+"""
+
+import http.server
+import pathlib
+import socket
+import ssl
+import sys
+import threading
+import time
+
+UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\n"
+
+
+class Application(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        if self.headers["Upgrade"]:
+            accept = "Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n"
+            self.wfile.write(f"HTTP/1.1 101 Switching Protocols\r\n{UPGRADE}{accept}\r\n".encode())
+            self.rfile.read()
+            return
+        self.send_response(200)
+        self.end_headers()
+        if self.path == "/slow":
+            time.sleep(10)
+        self.wfile.write(self.headers.get("X-Forwarded-For", "").encode())
+
+
+def request(address, host, headers=""):
+    """Returns the connection and the status."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    plain = socket.create_connection((address, 443), timeout=0.2)
+    plain.settimeout(2)
+    connection = context.wrap_socket(plain, server_hostname=host)
+    connection.sendall(f"GET / HTTP/1.1\r\nHost: {host}\r\n{headers}\r\n".encode())
+    return connection, connection.recv(4096)[9:12]
+
+
+def wait_until_closed(connection):
+    connection.settimeout(None)
+    try:
+        connection.recv(1)
+    except OSError:
+        pass
+
+
+def outage(address, host, started):
+    key = "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+    websocket, status = request(address, host, UPGRADE + key)
+    assert status == b"101", status
+    holder = threading.Thread(target=wait_until_closed, args=[websocket])
+    holder.start()
+    pathlib.Path(started).touch()
+    answers = [time.time_ns()]
+    while True:
+        replaced = not holder.is_alive()
+        try:
+            if request(address, host)[1] == b"200":
+                answers.append(time.time_ns())
+                if replaced:
+                    break
+        except OSError:
+            pass
+        time.sleep(0.1)
+    print(*max(zip(answers, answers[1:]), key=lambda pair: pair[1] - pair[0]))
+
+
+if sys.argv[1] == "serve":
+    http.server.ThreadingHTTPServer((sys.argv[2], int(sys.argv[3])), Application).serve_forever()
+else:
+    outage(*sys.argv[2:])

@@ -1,0 +1,268 @@
+# shellcheck shell=bash
+# Runs the Compose guide on two machines that have only Docker: 'server', and 'home' behind NAT. It uses the stand-ins and
+# the functions of guides.sh and docker.sh.
+
+compose_guide=getting-started/compose.md
+compose_directory=/home/admin/scrimp-lb/app/dist/docker
+public6=2001:db8::10
+
+check_compose() {
+  make_compose_machines
+  prepare_compose_build
+  check_compose_start
+  check_compose_sites
+  check_compose_console
+  check_compose_protection
+  check_compose_backup
+  check_compose_upgrade
+  check_compose_second_machine
+  check_health_check_cost
+  shut_down home
+  shut_down server
+  ip -n internet link delete server
+}
+
+make_compose_machines() {
+  local name
+  make_machine server compose
+  connect_to_internet server "$public"
+  ip -n internet address add 2001:db8::1/64 dev switch nodad
+  ip -n server address add $public6/64 dev eth0 nodad
+  make_machine home compose
+  make_network router
+  connect_to_internet router 203.0.113.77
+  connect home eth0 192.168.1.2/24 router lan
+  ip -n router address add 192.168.1.1/24 dev lan
+  ip -n home route add default via 192.168.1.1
+  in_network router sysctl -q net.ipv4.ip_forward=1
+  in_network router iptables -t nat -A POSTROUTING -o eth0 -j MASQUERADE
+  get --data '{"host": "acme.test", "addresses": ["203.0.113.1"]}' http://127.0.0.1:8055/add-a
+  for name in server home; do
+    echo 'nameserver 203.0.113.1' >"$work/$name/root/etc/resolv.conf"
+    rent $name
+    # BusyBox stands in for nginx.
+    quietly on $name sh -ec '
+      mkdir -p /srv/image/www
+      cp /bin/busybox /srv/image/
+      printf Hello >/srv/image/www/index.html
+      tar -C /srv/image -c . | docker import --change "EXPOSE 80" --change "STOPSIGNAL KILL" \
+        --change "CMD [\"/busybox\", \"httpd\", \"-f\", \"-h\", \"/www\"]" - nginx'
+  done
+  tar -C "$top" --exclude target --exclude .git --exclude node_modules --exclude .env -c . \
+    | on server runuser --login admin --command 'mkdir scrimp-lb && tar -C scrimp-lb -x'
+  local limit='mem_limit: 256m' memory=''
+  if [[ $(on server docker info --format '{{.MemoryLimit}}') != true ]]; then
+    say "this machine cannot enforce a memory limit, so the load balancer only plans for one of 256 MB"
+    limit='' memory='SCRIMP_LIMITS_MEMORY: 192m'
+  fi
+  on server runuser -u admin tee $compose_directory/compose.override.yaml >/dev/null <<END
+services:
+  lb:
+    $limit
+    volumes: ["/usr/local/share/ca-certificates/providers.crt:/pebble.crt:ro"]
+    environment:
+      $memory
+      SCRIMP_ACME_DIRECTORY: https://acme.test:14000/dir
+      JAVA_OPTS: -Dscrimp.ca-bundle=/pebble.crt
+END
+}
+
+# The build gets its base image from debootstrap, its packages through a relay, and its libraries from this machine.
+prepare_compose_build() {
+  local mirror context=$work/server/root/srv/base
+  find_mirror
+  mirror=$(cut -d/ -f3 <<<"$mirror")
+  [[ $mirror == *:* ]] || mirror+=:80
+  socat "UNIX-LISTEN:$work/mirror.sock,fork" "TCP:$mirror" &
+  in_network internet socat TCP-LISTEN:3142,fork "UNIX:$work/mirror.sock" &
+  in_network internet python3 -m http.server 3143 --directory "${m2:-$HOME/.m2/repository}" &>/dev/null &
+  tar -C "$roots/base" -c . | quietly on server docker import - base
+  mkdir "$context"
+  cat >"$context/Dockerfile" <<'END'
+FROM base
+RUN echo 'Acquire::http::Proxy "http://203.0.113.1:3142";' >/etc/apt/apt.conf.d/99relay
+RUN --mount=type=cache,target=/root/.m2 echo '<settings><mirrors><mirror><id>local</id><mirrorOf>*</mirrorOf> \
+  <url>http://203.0.113.1:3143</url></mirror></mirrors></settings>' >/root/.m2/settings.xml
+END
+  quietly on server docker build --tag debian:bookworm-slim /srv/base
+}
+
+# type_on MACHINE COMMANDS: runs them in the reader's shell, and prints their output. The password is always 'secret'.
+type_on() {
+  cat >"$work/$1/root/home/admin/steps" <<END
+shopt -s expand_aliases
+$(grep '^alias ' "$docs/$compose_guide")
+[[ ! -d $compose_directory ]] || cd $compose_directory
+git() { echo 'LABEL newer=yes' >>Dockerfile; }
+ssh() { cat >~/sent; }
+$2
+END
+  on "$1" runuser --login admin --command 'bash -e -o pipefail steps < <(yes secret)' 2>&1 | tee "$work/$1/output"
+}
+
+# follow_compose HEADING [MACHINE]: the output is in $work/MACHINE/output.
+follow_compose() { quietly type_on "${2:-server}" "$(commands_of $compose_guide "$1")"; }
+
+# yaml_of HEADING
+yaml_of() { perl -0777 -ne 'print $1 if /^## '"$1"'.*?^```yaml\n(.*?)^```/ms' "$docs/$compose_guide"; }
+
+# ask_site HOST [OPTION...]: prints the body and the status. $via is another address of the server.
+ask_site() {
+  in_network internet curl --silent --noproxy '*' --max-time 30 --cacert "$work/providers/pebble.crt" \
+    --resolve "$1:443:${via:-$public}" --write-out ' %{http_code}' "${@:2}" "https://$1/"
+}
+site_answers() { [[ $(ask_site "${@:2}" | tee -a /dev/stderr) == *"$1" ]]; }
+compose_prints() { [[ $(type_on server "$2" | tee -a /dev/stderr) == *"$1"* ]]; }
+inspect_on_server() { on server docker inspect --format "{{$2}}" "$1"; }
+
+check_compose_start() {
+  (($(wc -l <"$docker/compose.yaml") <= 20)) || fail "compose.yaml has more than 20 lines"
+  patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
+  has "the files that the load balancer has loaded" /var/cache/scrimplb/classes- \
+    "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
+  say "one command builds and starts the image, which has $(($(inspect_on_server scrimp-lb .Size) / 1000000)) MB"
+}
+
+check_compose_sites() {
+  local started
+  yaml_of Serve | install -D -m 644 /dev/stdin "$work/server/root/home/admin/blog/compose.yaml"
+  follow_compose 'Serve a container'
+  await "the first site" site_answers 'Hello 200' blog.example.com
+
+  quietly on server docker run --detach --name stray --label scrimp.domains=stray.example.com nginx
+  await "the name of the missing network" compose_prints "Add web to the 'networks'" 'scrimp status'
+  quietly on server docker network connect web stray
+  await "the attached container" site_answers 'Hello 200' stray.example.com
+
+  started=$(inspect_on_server blog-blog-1 .State.StartedAt)
+  in_background follow_compose Restart
+  while kill -0 "$background" 2>/dev/null; do
+    same "an answer during the deploy" 'Hello 200' "$(ask_site blog.example.com)"
+  done
+  await_background
+  [[ $(inspect_on_server blog-blog-1 .State.StartedAt) != "$started" ]] || fail "the deploy did not restart the container"
+
+  in_network server python3 "$checks/compose.py" serve 172.17.0.1 3000 2>/dev/null &
+  quietly compose_prints 'write host.docker.internal:3000' 'scrimp add wiki=3000,wiki.example.com'
+  follow_compose 'Serve a port'
+  await "the port of the host" site_answers '203.0.113.1 200' wiki.example.com
+  quietly type_on server "docker compose exec lb nano --version
+    scrimp add echo=host.docker.internal:3000,typo.example.com
+    docker compose exec -e 'EDITOR=sed -i s/typo/echo/' lb scrimp edit echo"
+  await "the edited application" site_answers '203.0.113.1 200' echo.example.com
+  say "a container and a port of the host are served; a deploy loses no request"
+}
+
+# check_console_link NETWORK BEGINNING_OF_LINK: opens the link that the last commands printed.
+check_console_link() {
+  local link
+  link=$(grep -o "$2/#/login/.*" "$work/server/output")
+  has "the console at $2" wiki.example.com "$(in_network "$1" timeout "$patience" chromium --headless --no-sandbox \
+    --no-proxy-server --user-data-dir="$(mktemp -d)" --ignore-certificate-errors --virtual-time-budget=10000 \
+    --host-resolver-rules="MAP *.example.com $public" --dump-dom "$link" 2>/dev/null)"
+}
+
+check_compose_console() {
+  follow_compose 'Open the console'
+  await "the certificate of the console" site_answers 200 console.example.com
+  check_console_link server http://127.0.0.1:9494
+  check_console_link internet https://console.example.com
+  has "the API, asked by another container" 401 \
+    "$(on server docker exec stray /busybox wget -qO- "http://$(inspect_on_server scrimp-lb-1 .NetworkSettings.Networks.web.IPAddress):9494/api/v1/status" 2>&1)"
+  say "Chromium logs in to the console on the host and at its domain"
+}
+
+check_compose_protection() {
+  local hash name
+  follow_compose 'Add a password'
+  hash=$(tail -n 1 "$work/server/output")
+  yaml_of 'Add a password' | sed "s|anna:.*|anna:${hash//$/\$\$}|" >"$work/server/root/home/admin/blog/compose.override.yaml"
+  follow_compose 'Serve a container'
+  for name in wiki blog; do
+    await "$name without the password" site_answers 401 $name.example.com
+    await "$name with the password" site_answers 200 $name.example.com --user anna:secret
+  done
+
+  follow_compose 'Keep applications'
+  await "the mounted file" site_answers 403 intranet.example.com
+  via="[$public6]" quietly site_answers 403 intranet.example.com
+  ip -n internet address add 10.9.9.9/32 dev switch
+  await "a private client" site_answers 'Hello 200' intranet.example.com --interface 10.9.9.9
+  quietly type_on server 'scrimp ban 172.16.0.0/12 fd5c:a11b:7e3d::/64'
+  via="[$public6]" quietly site_answers '0.0.0.0 200' echo.example.com
+  follow_compose IPv6
+  via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8::1 200' echo.example.com
+  say "passwords and mounted files work; the gateway is neither private nor banned; IPv6 addresses are preserved"
+}
+
+check_compose_backup() {
+  local certificate=(wiki.example.com --output /dev/null --write-out '%{certs} %{http_code}') before
+  before=$(ask_site "${certificate[@]}")
+  follow_compose 'Back up'
+  quietly compose_prints "'docker compose stop lb'" 'scrimp restore - <scrimp.zip'
+  quietly type_on server 'docker compose rm --stop --force lb; docker volume rm scrimp_data'
+  follow_compose Restore
+  await "the certificate and the password from the backup" site_answers "$before" "${certificate[@]}"
+  say "a backup restores a lost volume"
+}
+
+# measure_outage COMMAND...: the command replaces the container while a WebSocket is open.
+measure_outage() {
+  local last first started
+  rm -f "$work/outage.started"
+  in_background in_network internet timeout "$patience" python3 "$checks/compose.py" outage "$public" echo.example.com \
+    "$work/outage.started" >"$work/outage"
+  await "the WebSocket" test -e "$work/outage.started"
+  "$@"
+  await_background
+  read -r last first <"$work/outage"
+  started=$(date +%s%N --date "$(inspect_on_server scrimp-lb-1 .State.StartedAt)")
+  say "$*: no answer for $(((first - last) / 1000000)) ms, of which the start took $(((first - started) / 1000000)) ms"
+  ((started - last < 2000000000)) || fail "the interruption is more than two seconds longer than a start"
+}
+
+replace_during_request() {
+  ask_site echo.example.com --request-target /slow >"$work/slow" &
+  quietly type_on server 'docker compose up -d --force-recreate --wait'
+  wait $!
+  same "the request in flight" '203.0.113.1 200' "$(cat "$work/slow")"
+}
+
+check_compose_upgrade() {
+  measure_outage follow_compose Upgrade
+  measure_outage replace_during_request
+}
+
+check_compose_second_machine() {
+  follow_compose 'Add a second machine'
+  quietly on home docker load <"$work/server/root/home/admin/sent"
+  yaml_of Join | sed "s/scrimp-invite-…/$(invitation_from server | sed -n 1p)/" \
+    | install -D -m 644 /dev/stdin "$work/home/root/home/admin/scrimp/compose.yaml"
+  follow_compose Join home
+  await "the container behind NAT" site_answers 'Hello 200' photos.example.com
+  quietly type_on home 'cd scrimp; docker compose up -d --force-recreate --wait'
+  await "the container after the backend was re-created" site_answers 'Hello 200' photos.example.com
+  same "the machines" "home server" "$(type_on server 'scrimp members' | awk 'NR > 1 { print $1 }' | sort | xargs)"
+
+  quietly type_on home 'cd scrimp; docker compose down'
+  quietly type_on home "$(type_on server 'scrimp invite other' | grep '^docker run')"
+  await "the container after the printed command" site_answers 'Hello 200' photos.example.com
+  say "a machine behind NAT joins with Compose or with the printed command, and keeps its name"
+}
+
+# Counts the CPU time of the container and of the engine, which does more for 'docker exec' than for a health check.
+check_health_check_cost() {
+  local rounds=20 round before cost interval
+  # shellcheck disable=SC2016
+  local microseconds=(on server awk '/^usage_usec/ { print $2 }' /sys/fs/cgroup/system.slice/cpu.stat)
+  before=$("${microseconds[@]}")
+  for ((round = 0; round < rounds; round++)); do
+    quietly on server docker exec scrimp-lb-1 scrimp healthcheck
+  done
+  cost=$((($("${microseconds[@]}") - before) / rounds))
+  interval=$(($(inspect_on_server scrimp-lb 'json .Config.Healthcheck.Interval') / 1000))
+  say "a health check takes $((cost / 1000)) ms of CPU time every $((interval / 1000000)) s"
+  ((cost * 1000 < interval)) || fail "the health check takes more than 0.1 % of a core"
+  same "restarts of the load balancer" 0 "$(inspect_on_server scrimp-lb-1 .RestartCount)"
+  say "its peak memory: $(on server grep VmHWM "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/status" | xargs)"
+}
