@@ -75,14 +75,6 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
             }
             return Map.copyOf(kept);
         }
-
-        int chars() {
-            int chars = code.length() + kind.length() + name.length() + endpoint.length();
-            for (Map.Entry<String, String> argument : arguments.entrySet()) {
-                chars += argument.getKey().length() + argument.getValue().length();
-            }
-            return chars;
-        }
     }
 
     public MemberProblems {
@@ -91,7 +83,7 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
                 .entrySet().stream()
                         .limit(MAX_TARGETS)
                         .collect(Collectors.toUnmodifiableMap(
-                                Map.Entry::getKey, one -> printable(one.getValue(), MAX_NAME_CHARS)));
+                                Map.Entry::getKey, argument -> printable(argument.getValue(), MAX_NAME_CHARS)));
     }
 
     /**
@@ -107,11 +99,5 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
                 .forEach(
                         c -> safe.append((c >= ' ' && c <= '~') || c == '…' || Character.isLetter(c) ? (char) c : '?'));
         return safe.toString();
-    }
-
-    /** Returns the total length of all strings. */
-    public int chars() {
-        return problems.stream().mapToInt(Entry::chars).sum()
-                + targets.values().stream().mapToInt(String::length).sum();
     }
 }

@@ -58,7 +58,7 @@ final class BackgroundTrials implements VersionProbes {
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
 
     /** Minimum connect timeout for a probe. Applications that are usually slow get a longer timeout. */
-    private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration MAX_TIMEOUT = Duration.ofSeconds(5);
     private static final int USUAL_TIMES = 4;
@@ -67,9 +67,9 @@ final class BackgroundTrials implements VersionProbes {
     private static final List<StatusRange> ANY = List.of(new StatusRange(100, 999));
 
     private static final List<StatusRange> NO_SERVER_ERROR = List.of(new StatusRange(100, 499));
-    private static final HealthCheckSpec HOME_PAGE = new HealthCheckSpec("/", LEAST_TIMEOUT, LEAST_TIMEOUT, 1, 1);
+    private static final HealthCheckSpec HOME_PAGE = new HealthCheckSpec("/", MIN_TIMEOUT, MIN_TIMEOUT, 1, 1);
     private static final HealthCheckSpec CONNECT =
-            new HealthCheckSpec(Optional.empty(), Optional.empty(), ANY, LEAST_TIMEOUT, LEAST_TIMEOUT, 1, 1);
+            new HealthCheckSpec(Optional.empty(), Optional.empty(), ANY, MIN_TIMEOUT, MIN_TIMEOUT, 1, 1);
 
     private static final Logger log = LoggerFactory.getLogger(BackgroundTrials.class);
 
@@ -109,11 +109,11 @@ final class BackgroundTrials implements VersionProbes {
     private void scan() {
         try {
             long now = loop.tick();
-            trials.takeOpen(one -> {
-                if (one.suspicion() == EjectionReason.SILENT) {
-                    watch(one.upstream(), one.endpoint());
+            trials.takeOpen(candidate -> {
+                if (candidate.suspicion() == EjectionReason.SILENT) {
+                    watch(candidate.upstream(), candidate.endpoint());
                 } else {
-                    compare(one.upstream(), one.endpoint());
+                    compare(candidate.upstream(), candidate.endpoint());
                 }
             });
             turns.scan();
@@ -167,13 +167,13 @@ final class BackgroundTrials implements VersionProbes {
             // If clients received responses while the probe was running, the endpoint works, so ignore the result of
             // the probe.
             if (health.stall().isStalledSince(askedNanos)) {
-                judge(upstream, endpoint, result.kind());
+                evaluate(upstream, endpoint, result.kind());
             }
             watch(upstream, endpoint);
         });
     }
 
-    private void judge(Upstream upstream, Endpoint endpoint, CheckResult.Kind answer) {
+    private void evaluate(Upstream upstream, Endpoint endpoint, CheckResult.Kind answer) {
         EndpointHealth health = endpoint.state().health();
         if (answer == CheckResult.Kind.REFUSED) {
             trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
@@ -192,9 +192,12 @@ final class BackgroundTrials implements VersionProbes {
             Upstream upstream = context.snapshot().upstreams().get(application);
             if (upstream != null) {
                 upstream.admitted().stream()
-                        .filter(one ->
-                                !one.state().health().liveness(loop.tick()).isDown())
-                        .forEach(one -> probe(upstream, one, answered));
+                        .filter(candidate -> !candidate
+                                .state()
+                                .health()
+                                .liveness(loop.tick())
+                                .isDown())
+                        .forEach(candidate -> probe(upstream, candidate, answered));
             }
         });
     }
@@ -260,8 +263,8 @@ final class BackgroundTrials implements VersionProbes {
         // failover, so standby endpoints are not counted when we eject for errors.
         List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
         List<EndpointHealth> all = others.stream()
-                .filter(one -> one.weight() > 0)
-                .map(one -> one.state().health())
+                .filter(candidate -> candidate.weight() > 0)
+                .map(candidate -> candidate.state().health())
                 .toList();
         boolean allowed =
                 OutlierDetector.mayEject(health, all, upstream.health().maxEjectedPercent());
@@ -290,7 +293,8 @@ final class BackgroundTrials implements VersionProbes {
             upstream.queue().wake(Integer.MAX_VALUE);
             return;
         }
-        EjectionReason reason = ejection.ejection().map(one -> one.reason()).orElse(EjectionReason.UNREACHABLE);
+        EjectionReason reason =
+                ejection.ejection().map(current -> current.reason()).orElse(EjectionReason.UNREACHABLE);
         request(
                 upstream,
                 endpoint,
@@ -327,7 +331,7 @@ final class BackgroundTrials implements VersionProbes {
 
     private Duration timeout(Endpoint endpoint) {
         long usual = USUAL_TIMES * endpoint.state().responseTime().nanos(loop.now());
-        return Duration.ofNanos(Math.min(MAX_TIMEOUT.toNanos(), Math.max(LEAST_TIMEOUT.toNanos(), usual)));
+        return Duration.ofNanos(Math.min(MAX_TIMEOUT.toNanos(), Math.max(MIN_TIMEOUT.toNanos(), usual)));
     }
 
     private void request(

@@ -138,9 +138,9 @@ final class CompiledSpec {
         Set<String> http = new HashSet<>();
         Set<String> secured = new HashSet<>();
         for (ListenerSpec listener : nextListeners) {
-            if (listener instanceof HttpListenerSpec speaking) {
+            if (listener instanceof HttpListenerSpec httpListener) {
                 http.add(listener.name());
-                if (speaking.tls()) {
+                if (httpListener.tls()) {
                     secured.add(listener.name());
                 }
             }
@@ -149,7 +149,8 @@ final class CompiledSpec {
         nextRoutes.problems().forEach(found::addAll);
         CompiledRoutes nextPassthroughs = passthroughs.next(
                 wanted.tls().passthroughs().stream()
-                        .map(one -> new RouteSpec(one.listener(), one.host(), ROOT, one.upstream()))
+                        .map(passthrough ->
+                                new RouteSpec(passthrough.listener(), passthrough.host(), ROOT, passthrough.upstream()))
                         .toList(),
                 secured,
                 nextUpstreams);

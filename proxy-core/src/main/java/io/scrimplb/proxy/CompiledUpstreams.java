@@ -173,8 +173,8 @@ final class CompiledUpstreams {
     /** Returns the filters of an upstream, or null if it has none. */
     @Nullable
     FilterChain filters(String name) {
-        Upstream there = byName.get(name);
-        return there == null ? null : there.filters();
+        Upstream upstream = byName.get(name);
+        return upstream == null ? null : upstream.filters();
     }
 
     ClientRates rates() {
@@ -196,8 +196,8 @@ final class CompiledUpstreams {
     /** Returns the protocol of an upstream, or null if there is no such upstream. */
     @Nullable
     EndpointProtocol protocol(String name) {
-        Upstream there = name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : byName.get(name);
-        return there == null ? null : there.connection().protocol();
+        Upstream upstream = name.equals(RouteSpec.NOBODY) ? Upstream.NOBODY : byName.get(name);
+        return upstream == null ? null : upstream.connection().protocol();
     }
 
     /** Returns the endpoints that need periodic health checks. */

@@ -18,10 +18,10 @@ record HostRoutes(List<RouteSpec> routes) implements Comparable<HostRoutes> {
             .thenComparing(RouteSpec::pathPrefixes, order(Comparator.<String>naturalOrder())));
 
     private static <T> Comparator<List<T>> order(Comparator<T> elements) {
-        return (one, other) -> {
-            int order = one == other ? 0 : Integer.compare(one.size(), other.size());
-            for (int i = 0; order == 0 && one != other && i < one.size(); i++) {
-                order = elements.compare(one.get(i), other.get(i));
+        return (first, other) -> {
+            int order = first == other ? 0 : Integer.compare(first.size(), other.size());
+            for (int i = 0; order == 0 && first != other && i < first.size(); i++) {
+                order = elements.compare(first.get(i), other.get(i));
             }
             return order;
         };

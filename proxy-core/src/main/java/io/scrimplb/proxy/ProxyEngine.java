@@ -100,7 +100,7 @@ public final class ProxyEngine implements ProxyServer {
         tls = new TlsContextFactory(options.tlsLibraries());
         compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters(), loops.dialer());
         current = new AtomicReference<>(compiled.snapshot(Map.of(), ProxyTrust.NONE, Map.of()));
-        context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainPatience());
+        context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainGracePeriod());
         listeners = new Listeners(loops, context, clients);
         bannedConnections = new BannedConnections(loops.loops(), context);
         loops.loops()
@@ -236,7 +236,8 @@ public final class ProxyEngine implements ProxyServer {
             ProxySpec wanted = spec.withRouting(
                     spec.routes(),
                     spec.upstreams().stream()
-                            .map(one -> one.name().equals(upstream) ? outcome.applyTo(one, member) : one)
+                            .map(candidate ->
+                                    candidate.name().equals(upstream) ? outcome.applyTo(candidate, member) : candidate)
                             .toList());
             activate(wanted, compiled.next(wanted), listenerSpecs, CompiledSpec.trust(wanted, new ArrayList<>()));
         }
@@ -523,8 +524,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     @Override
-    public boolean drain(Duration limit, boolean hurry) {
-        return drain(limit, hurry, this::isIdle);
+    public boolean drain(Duration limit, boolean closeIdleNow) {
+        return drain(limit, closeIdleNow, this::isIdle);
     }
 
     /**
@@ -538,7 +539,7 @@ public final class ProxyEngine implements ProxyServer {
         return await(System.nanoTime() + limit.toNanos(), () -> context.active(ProxyContext.Activity.REQUEST) == 0);
     }
 
-    /** Like {@link #drain(Duration, boolean)} in a hurry, but does not wait for WebSockets, event streams and TCP sessions. */
+    /** Like {@link #drain(Duration, boolean)} with {@code closeIdleNow}, but does not wait for WebSockets, event streams and TCP sessions. */
     public boolean drainRequests(Duration limit) {
         return drain(limit, true, () -> {
             int streams = context.active(ProxyContext.Activity.STREAM);
@@ -546,9 +547,9 @@ public final class ProxyEngine implements ProxyServer {
         });
     }
 
-    private boolean drain(Duration limit, boolean hurry, BooleanSupplier done) {
+    private boolean drain(Duration limit, boolean closeIdleNow, BooleanSupplier done) {
         long deadline = System.nanoTime() + limit.toNanos();
-        context.drain(hurry);
+        context.drain(closeIdleNow);
         synchronized (this) {
             if (closed) {
                 return true;

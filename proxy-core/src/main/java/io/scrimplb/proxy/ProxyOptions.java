@@ -18,7 +18,7 @@ import java.util.List;
  * @param tokens identifies endpoints in the cookies of the {@code sticky} policy; must be the same for all proxies in
  *     front of an application
  * @param filters the embedding program's filters, applied to every request before all other filters
- * @param drainPatience how long a draining client connection waits for a request that may already be in transit; must
+ * @param drainGracePeriod how long a draining client connection waits for a request that may already be in transit; must
  *     not be negative
  */
 public record ProxyOptions(
@@ -28,12 +28,12 @@ public record ProxyOptions(
         TlsEngine tlsEngine,
         EndpointTokens tokens,
         List<RequestFilter> filters,
-        Duration drainPatience) {
-    private static final Duration DRAIN_PATIENCE = Duration.ofSeconds(2);
+        Duration drainGracePeriod) {
+    private static final Duration DRAIN_GRACE_PERIOD = Duration.ofSeconds(2);
 
     /** @throws IllegalArgumentException if a value is out of range */
     public ProxyOptions {
-        if (eventLoops < 1 || drainPatience.isNegative()) {
+        if (eventLoops < 1 || drainGracePeriod.isNegative()) {
             throw new IllegalArgumentException(
                     "a proxy needs at least one event loop, and a non-negative drain timeout");
         }
@@ -67,7 +67,7 @@ public record ProxyOptions(
                 TlsEngine.AUTO,
                 EndpointTokens.OPEN,
                 List.of(),
-                DRAIN_PATIENCE);
+                DRAIN_GRACE_PERIOD);
     }
 
     /**
@@ -97,30 +97,30 @@ public record ProxyOptions(
     }
 
     public ProxyOptions withTransport(Transport other) {
-        return new ProxyOptions(other, eventLoops, accessLog, tlsEngine, tokens, filters, drainPatience);
+        return new ProxyOptions(other, eventLoops, accessLog, tlsEngine, tokens, filters, drainGracePeriod);
     }
 
     public ProxyOptions withEventLoops(int other) {
-        return new ProxyOptions(transport, other, accessLog, tlsEngine, tokens, filters, drainPatience);
+        return new ProxyOptions(transport, other, accessLog, tlsEngine, tokens, filters, drainGracePeriod);
     }
 
     public ProxyOptions withAccessLog(AccessLog other) {
-        return new ProxyOptions(transport, eventLoops, other, tlsEngine, tokens, filters, drainPatience);
+        return new ProxyOptions(transport, eventLoops, other, tlsEngine, tokens, filters, drainGracePeriod);
     }
 
     public ProxyOptions withTlsEngine(TlsEngine other) {
-        return new ProxyOptions(transport, eventLoops, accessLog, other, tokens, filters, drainPatience);
+        return new ProxyOptions(transport, eventLoops, accessLog, other, tokens, filters, drainGracePeriod);
     }
 
     public ProxyOptions withTokens(EndpointTokens other) {
-        return new ProxyOptions(transport, eventLoops, accessLog, tlsEngine, other, filters, drainPatience);
+        return new ProxyOptions(transport, eventLoops, accessLog, tlsEngine, other, filters, drainGracePeriod);
     }
 
     public ProxyOptions withFilters(RequestFilter... others) {
-        return new ProxyOptions(transport, eventLoops, accessLog, tlsEngine, tokens, List.of(others), drainPatience);
+        return new ProxyOptions(transport, eventLoops, accessLog, tlsEngine, tokens, List.of(others), drainGracePeriod);
     }
 
-    public ProxyOptions withDrainPatience(Duration other) {
+    public ProxyOptions withDrainGracePeriod(Duration other) {
         return new ProxyOptions(transport, eventLoops, accessLog, tlsEngine, tokens, filters, other);
     }
 }

@@ -42,11 +42,11 @@ public interface ProxyServer extends AutoCloseable {
      * progress have finished.
      *
      * @param limit the maximum time to block; must not be negative
-     * @param hurry true to close idle connections immediately, at the risk of losing a request that a client has just
-     *     sent; false to give them the grace period {@link ProxyOptions#drainPatience}
+     * @param closeIdleNow true to close idle connections immediately, at the risk of losing a request that a client has just
+     *     sent; false to give them the grace period {@link ProxyOptions#drainGracePeriod}
      * @return false on timeout or interruption. The remaining work then continues until {@link #close} is called
      */
-    boolean drain(Duration limit, boolean hurry);
+    boolean drain(Duration limit, boolean closeIdleNow);
 
     /** Closes all connections immediately and blocks until the event loops have stopped. May be called repeatedly. */
     @Override

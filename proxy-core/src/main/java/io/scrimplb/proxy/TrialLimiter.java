@@ -5,15 +5,15 @@ package io.scrimplb.proxy;
  * previous scan hit the limit, so every endpoint is eventually probed. Not thread-safe.
  */
 final class TrialLimiter {
-    private final int most;
+    private final int limit;
     private int first;
     private int next;
     private int seen;
     private int begun;
 
-    /** @param most the maximum number of probes started per scan */
-    TrialLimiter(int most) {
-        this.most = most;
+    /** @param limit the maximum number of probes started per scan */
+    TrialLimiter(int limit) {
+        this.limit = limit;
     }
 
     /** Starts a new scan, which must visit the endpoints in the same order as the previous scan. */
@@ -26,12 +26,12 @@ final class TrialLimiter {
 
     /** Advances to the next endpoint and returns whether it may be probed in this scan. */
     boolean isTurn() {
-        return seen++ >= first && begun < most;
+        return seen++ >= first && begun < limit;
     }
 
     /** Records that a probe was started for the current endpoint. */
     void begun() {
-        if (++begun == most) {
+        if (++begun == limit) {
             next = seen;
         }
     }

@@ -89,7 +89,7 @@ final class UpstreamCompiler {
         List<SpecProblem> problems = new ArrayList<>();
         List<EndpointSpec> specs = SpecValidator.endpoints(wanted, problems);
         if (wanted.connection().protocol() == EndpointProtocol.RAW
-                && !wanted.filters().stream().allMatch(FilterSpec::judgesConnections)) {
+                && !wanted.filters().stream().allMatch(FilterSpec::appliesToConnections)) {
             problems.add(new SpecProblem(
                     SpecProblem.Kind.UPSTREAM,
                     name,

@@ -20,7 +20,9 @@ import io.scrimplb.membership.wire.WireCodec;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.membership.wire.WireMessage;
 import java.net.InetAddress;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -231,7 +233,7 @@ public final class AnnouncementExchange {
         problems.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
         reports.due(now)
                 .forEach((id, report) -> view.member(id).ifPresent(to -> messages.send(to, codec.encode(report))));
-        for (BackendTable.Question question : backends.due(now)) {
+        for (BackendTable.AnnouncementRequest question : backends.due(now)) {
             messages.send(question.backend(), codec.encode(new WireMessage.Query(question.knownRevision())));
         }
     }
@@ -276,7 +278,7 @@ public final class AnnouncementExchange {
             return;
         }
         if (grant.role().filter(role -> role != sender.get().role()).isPresent()) {
-            complain(
+            reportInvalidMessage(
                     sender.get(),
                     "its join token is for a " + describe(grant.role().get()) + ", but the sender is a "
                             + describe(sender.get().role()));
@@ -286,7 +288,7 @@ public final class AnnouncementExchange {
         if (decoded instanceof DecodedMessage.Unknown) {
             ignored.increment();
         } else if (decoded instanceof DecodedMessage.Malformed malformed) {
-            complain(sender.get(), malformed.why());
+            reportInvalidMessage(sender.get(), malformed.why());
         } else if (decoded instanceof DecodedMessage.Understood understood) {
             handle(sender.get(), from.facts(), understood.message(), now);
         }
@@ -302,7 +304,7 @@ public final class AnnouncementExchange {
 
     /** Records a message that was rejected before parsing. */
     public void refused(String senderId, String why) {
-        view.member(senderId).ifPresentOrElse(sender -> complain(sender, why), hostile::increment);
+        view.member(senderId).ifPresentOrElse(sender -> reportInvalidMessage(sender, why), hostile::increment);
     }
 
     public long ignoredMessages() {
@@ -317,7 +319,7 @@ public final class AnnouncementExchange {
         Optional<String> violation =
                 violation(message, sender.role(), view.self().role());
         if (violation.isPresent()) {
-            complain(sender, violation.get());
+            reportInvalidMessage(sender, violation.get());
         } else if (message instanceof WireMessage.Query query) {
             if (speaks()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
@@ -373,15 +375,15 @@ public final class AnnouncementExchange {
         messages.send(loadBalancer, codec.encode(new WireMessage.Announce(own.current())));
     }
 
-    private void complain(Member sender, String why) {
+    private void reportInvalidMessage(Member sender, String why) {
         hostile.increment();
         if (loggedMessages.first(sender.id())) {
-            trouble(ClusterProblem.Kind.MESSAGE_INVALID.of("a message from " + describe(sender)
+            reportProblem(ClusterProblem.Kind.MESSAGE_INVALID.of("a message from " + describe(sender)
                     + " was ignored (further invalid messages are counted but not logged): " + why));
         }
     }
 
-    private void trouble(ClusterProblem problem) {
+    private void reportProblem(ClusterProblem problem) {
         LOG.warn("{}", problem);
         events.problemFound(problem);
     }
@@ -392,5 +394,27 @@ public final class AnnouncementExchange {
 
     private static String describe(Role role) {
         return role == Role.LOAD_BALANCER ? "load balancer" : "backend";
+    }
+
+    /**
+     * Remembers the senders whose problems were logged, so that each sender is logged once. Keeps the last {@value
+     * #SENDERS} senders. Not thread-safe.
+     */
+    private static final class LoggedProblems {
+        private static final int SENDERS = 2_048;
+
+        private final Map<String, Boolean> logged = new LinkedHashMap<>() {
+            private static final long serialVersionUID = 1;
+
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, Boolean> eldest) {
+                return size() > SENDERS;
+            }
+        };
+
+        /** Returns true the first time it is called for a sender. */
+        boolean first(String sender) {
+            return logged.putIfAbsent(sender, true) == null;
+        }
     }
 }

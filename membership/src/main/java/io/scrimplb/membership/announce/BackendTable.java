@@ -29,7 +29,7 @@ public final class BackendTable {
      *
      * @param knownRevision the revision that this load balancer already has, or {@link WireMessage#NOTHING_KNOWN}
      */
-    public record Question(Member backend, long knownRevision) {}
+    public record AnnouncementRequest(Member backend, long knownRevision) {}
 
     /**
      * What this load balancer knows about a backend.
@@ -200,13 +200,13 @@ public final class BackendTable {
      * Returns the backends to ask for their announcements now. Each will be returned again, at growing intervals, until
      * it responds.
      */
-    public List<Question> due(long now) {
-        List<Question> due = new ArrayList<>();
+    public List<AnnouncementRequest> due(long now) {
+        List<AnnouncementRequest> due = new ArrayList<>();
         for (Backend backend : backends.values()) {
             if (backend.nextAsk <= now) {
                 backend.attempts++;
                 backend.nextAsk = now + backoff(backend.attempts);
-                due.add(new Question(backend.member, backend.knownRevision()));
+                due.add(new AnnouncementRequest(backend.member, backend.knownRevision()));
             }
         }
         return due;

@@ -38,19 +38,19 @@ final class FailureDetector extends Protocol {
     private static final long QUIET_BACKEND_MILLIS = 3_000;
 
     /** How long heartbeats may stay unanswered in a small cluster. */
-    private static final long MIN_PATIENCE_MILLIS = 2_000;
+    private static final long MIN_TIMEOUT_MILLIS = 2_000;
 
     /** A large cluster waits longer, because its load balancers have bursts of work: 4 seconds with 100 members. */
-    private static final long PATIENCE_MILLIS_PER_MEMBER = 40;
+    private static final long TIMEOUT_MILLIS_PER_MEMBER = 40;
 
     /** Backends wait longer still. If they all gave up on a busy load balancer, their new handshakes would overwhelm it. */
-    private static final long BACKEND_PATIENCE_MILLIS_PER_MEMBER = 100;
+    private static final long BACKEND_TIMEOUT_MILLIS_PER_MEMBER = 100;
 
     private final Runnable whenChanged;
     private final SilenceTracker<Address> silences = new SilenceTracker<>();
     private final Set<Address> suspects = ConcurrentHashMap.newKeySet();
     private volatile Set<Address> watched = Set.of();
-    private volatile long patienceMillis = MIN_PATIENCE_MILLIS;
+    private volatile long timeoutMillis = MIN_TIMEOUT_MILLIS;
 
     /**
      * Creates the detector.
@@ -84,11 +84,11 @@ final class FailureDetector extends Protocol {
         List<Address> silent = new ArrayList<>();
         silences.findQuiet(watched, member -> network.isConnected(member) ? quietMillis(member) : 0, System.nanoTime())
                 .forEach((member, unansweredMillis) -> {
-                    if (unansweredMillis >= 2 * patienceMillis) {
+                    if (unansweredMillis >= 2 * timeoutMillis) {
                         // After an outage, a new connection is much faster than waiting for TCP to retransmit.
-                        network.closeIfSilent(member, patienceMillis);
+                        network.closeIfSilent(member, timeoutMillis);
                     }
-                    if (unansweredMillis >= patienceMillis) {
+                    if (unansweredMillis >= timeoutMillis) {
                         silent.add(member);
                     }
                     down(heartbeat(member));
@@ -127,10 +127,9 @@ final class FailureDetector extends Protocol {
                     .filter(member -> !member.equals(self))
                     .filter(member -> MemberAddress.isLoadBalancer(self) || MemberAddress.isLoadBalancer(member))
                     .collect(Collectors.toSet());
-            long perMember = MemberAddress.isLoadBalancer(self)
-                    ? PATIENCE_MILLIS_PER_MEMBER
-                    : BACKEND_PATIENCE_MILLIS_PER_MEMBER;
-            patienceMillis = Math.max(MIN_PATIENCE_MILLIS, perMember * view.size());
+            long perMember =
+                    MemberAddress.isLoadBalancer(self) ? TIMEOUT_MILLIS_PER_MEMBER : BACKEND_TIMEOUT_MILLIS_PER_MEMBER;
+            timeoutMillis = Math.max(MIN_TIMEOUT_MILLIS, perMember * view.size());
             // Drop departed members silently, so that the listener does not think they have recovered.
             suspects.retainAll(watched);
         }

@@ -113,7 +113,7 @@ public final class JGroupsMembership implements Membership {
                 dispatcher::suspectsChanged,
                 dispatcher::connected,
                 dispatcher);
-        network.onTrouble(dispatcher::trouble);
+        network.onProblem(dispatcher::reportProblem);
         dispatcher.attach(stack.channel(), stack.failures()::contains, network::peer);
     }
 
@@ -361,7 +361,7 @@ public final class JGroupsMembership implements Membership {
         while (!awaitJoined(STEP_MILLIS)) {
             boolean refused = seedReader.seeds().addresses().stream()
                     .map(at -> network.dialResult(new InetSocketAddress(at.getIpAddress(), at.getPort())))
-                    .anyMatch(result -> result.outcome().forbidsFounding());
+                    .anyMatch(result -> result.outcome().forbidsNewCluster());
             if (refused || System.nanoTime() - deadline > 0) {
                 return false;
             }

@@ -164,7 +164,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> exchange.answer(memberId, placement));
     }
 
-    void trouble(ClusterProblem problem) {
+    void reportProblem(ClusterProblem problem) {
         run(() -> events.problemFound(problem));
     }
 
@@ -265,9 +265,9 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     private ClusterView publishable() {
-        Predicate<Address> doubtful = suspected;
+        Predicate<Address> isSuspected = suspected;
         Set<String> suspectIds = addresses.entrySet().stream()
-                .filter(entry -> doubtful.test(entry.getValue()))
+                .filter(entry -> isSuspected.test(entry.getValue()))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
         return new ClusterView(self, members, suspectIds);

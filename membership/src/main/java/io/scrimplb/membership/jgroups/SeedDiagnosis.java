@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 final class SeedDiagnosis {
     private static final Logger LOG = LoggerFactory.getLogger(SeedDiagnosis.class);
     /** How long to search before logging an unreachable seed. */
-    static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(4);
+    static final long GRACE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(4);
     /** The delay before warning that the member at a seed address has not joined any cluster. */
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
@@ -44,7 +44,7 @@ final class SeedDiagnosis {
     private final Role role;
     private final ProtocolVersions versions;
     private final Function<InetSocketAddress, DialResult> dialResult;
-    private final Consumer<ClusterProblem> trouble;
+    private final Consumer<ClusterProblem> problemListener;
     private final LongSupplier nanos;
     private final Map<String, ClusterProblem> logged = new HashMap<>();
     private boolean searching;
@@ -55,7 +55,7 @@ final class SeedDiagnosis {
      *
      * @param versions the protocol versions that this program supports
      * @param dialResult returns the result of the last connection attempt to an address
-     * @param trouble receives every logged message
+     * @param problemListener receives every logged message
      * @param nanos a time source like {@link System#nanoTime}
      */
     SeedDiagnosis(
@@ -63,13 +63,13 @@ final class SeedDiagnosis {
             Role role,
             ProtocolVersions versions,
             Function<InetSocketAddress, DialResult> dialResult,
-            Consumer<ClusterProblem> trouble,
+            Consumer<ClusterProblem> problemListener,
             LongSupplier nanos) {
         this.clusterName = clusterName;
         this.role = role;
         this.versions = versions;
         this.dialResult = dialResult;
-        this.trouble = trouble;
+        this.problemListener = problemListener;
         this.nanos = nanos;
     }
 
@@ -104,7 +104,7 @@ final class SeedDiagnosis {
         if ((outcome == DialResult.Outcome.NO_ANSWER || outcome == DialResult.Outcome.CONNECTION_REFUSED)
                 && !problem.equals(logged.put(address, problem))) {
             LOG.warn("{}; still trying", problem);
-            trouble.accept(problem);
+            problemListener.accept(problem);
         }
     }
 
@@ -127,7 +127,7 @@ final class SeedDiagnosis {
                     ClusterProblem cause = found.outcome() == DialResult.Outcome.MEMBER
                             ? Kind.JOIN_PENDING.of(
                                     "the member at that address responds, but has not admitted this member yet")
-                            : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
+                            : cause(found, GRACE_PERIOD_NANOS, false).orElse(SILENT);
                     return Optional.of(notFound(List.of(seed.getKey()), cause));
                 }
             }
@@ -140,16 +140,16 @@ final class SeedDiagnosis {
         Map<ClusterProblem, List<String>> news = new LinkedHashMap<>();
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             Optional<ClusterProblem> cause = seed.getValue().isEmpty()
-                    ? afterPatience(searchedNanos, NAME_UNKNOWN)
+                    ? afterGracePeriod(searchedNanos, NAME_UNKNOWN)
                     : cause(best(seed.getValue()), searchedNanos, role == Role.LOAD_BALANCER);
             if (cause.isPresent() && !cause.get().equals(logged.put(seed.getKey(), cause.get()))) {
-                news.computeIfAbsent(cause.get(), each -> new ArrayList<>()).add(seed.getKey());
+                news.computeIfAbsent(cause.get(), key -> new ArrayList<>()).add(seed.getKey());
             }
         }
         news.forEach((cause, at) -> {
             ClusterProblem problem = notFound(at, cause);
             LOG.warn("{}; still trying", problem);
-            trouble.accept(problem);
+            problemListener.accept(problem);
         });
     }
 
@@ -185,28 +185,28 @@ final class SeedDiagnosis {
      */
     private Optional<ClusterProblem> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();
-        String founding = wouldFound && found.outcome().forbidsFounding()
+        String founding = wouldFound && found.outcome().forbidsNewCluster()
                 ? "; this load balancer will not start a second cluster"
                 : "";
         return switch (found.outcome()) {
             case UNKNOWN -> Optional.empty();
             case CONNECTION_REFUSED ->
-                afterPatience(
+                afterGracePeriod(
                         searchedNanos,
                         Kind.SEED_UNREACHABLE.of(
                                 "connection refused",
                                 "check that a load balancer runs there, and that the address includes the correct cluster port"));
-            case CONNECTED, NO_ANSWER -> afterPatience(searchedNanos, SILENT);
+            case CONNECTED, NO_ANSWER -> afterGracePeriod(searchedNanos, SILENT);
             case ITSELF ->
                 role == Role.LOAD_BALANCER
                         ? Optional.empty()
-                        : afterPatience(
+                        : afterGracePeriod(
                                 searchedNanos,
                                 Kind.SEED_UNREACHABLE.of(
                                         "the address belongs to this backend itself",
                                         "use the address and cluster port of a load balancer"));
             case NOT_A_MEMBER ->
-                afterPatience(
+                afterGracePeriod(
                         searchedNanos,
                         Kind.SEED_UNREACHABLE.of(
                                 "the service at that address is not a cluster member",
@@ -250,7 +250,7 @@ final class SeedDiagnosis {
                 + "' on a load balancer, then run the printed command on this machine";
     }
 
-    private static Optional<ClusterProblem> afterPatience(long searchedNanos, ClusterProblem cause) {
-        return searchedNanos < PATIENCE_NANOS ? Optional.empty() : Optional.of(cause);
+    private static Optional<ClusterProblem> afterGracePeriod(long searchedNanos, ClusterProblem cause) {
+        return searchedNanos < GRACE_PERIOD_NANOS ? Optional.empty() : Optional.of(cause);
     }
 }

@@ -207,7 +207,7 @@ final class SeedDiscovery extends Discovery {
         long waited = System.nanoTime() - started;
         for (IpAddress target : targets()) {
             DialResult.Outcome outcome = dialResult(target).outcome();
-            if (outcome.forbidsFounding()
+            if (outcome.forbidsNewCluster()
                     || (outcome == DialResult.Outcome.UNKNOWN && waited < CONNECT_NANOS)
                     || (outcome == DialResult.Outcome.CONNECTED && waited < ANSWER_NANOS)
                     || (outcome == DialResult.Outcome.MEMBER && waited < ANSWER_NANOS)) {

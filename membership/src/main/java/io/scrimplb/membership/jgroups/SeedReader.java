@@ -50,7 +50,7 @@ final class SeedReader implements AutoCloseable {
     private final long longestSearchingMillis;
     private final BooleanSupplier searching;
     private final Runnable whenRead;
-    private final Consumer<ClusterProblem> trouble;
+    private final Consumer<ClusterProblem> problemListener;
     private final ScheduledExecutorService thread;
     private final CountDownLatch readOnce = new CountDownLatch(1);
     private volatile ResolvedSeeds current = ResolvedSeeds.NONE;
@@ -68,7 +68,7 @@ final class SeedReader implements AutoCloseable {
      * @param longestSearchingMillis the maximum polling interval while {@code searching} is true
      * @param searching whether this member is searching for other members
      * @param whenRead called on the reader's thread after each poll; must not block
-     * @param trouble called at the start of each outage of the seed source
+     * @param problemListener called at the start of each outage of the seed source
      */
     SeedReader(
             SeedProvider provider,
@@ -76,13 +76,13 @@ final class SeedReader implements AutoCloseable {
             long longestSearchingMillis,
             BooleanSupplier searching,
             Runnable whenRead,
-            Consumer<ClusterProblem> trouble) {
+            Consumer<ClusterProblem> problemListener) {
         this.provider = provider;
         this.overwritten = overwritten;
         this.longestSearchingMillis = longestSearchingMillis;
         this.searching = searching;
         this.whenRead = whenRead;
-        this.trouble = trouble;
+        this.problemListener = problemListener;
         this.thread = new ScheduledThreadPoolExecutor(1, task -> {
             Thread created = new Thread(task, "scrimp-seeds");
             created.setDaemon(true);
@@ -177,7 +177,7 @@ final class SeedReader implements AutoCloseable {
             failing = true;
             var problem = ClusterProblem.Kind.SEED_SOURCE_FAILED.of("the seeds cannot be read, trying again: " + why);
             LOG.warn("{}", problem);
-            trouble.accept(problem);
+            problemListener.accept(problem);
         }
     }
 

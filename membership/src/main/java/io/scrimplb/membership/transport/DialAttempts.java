@@ -129,10 +129,12 @@ final class DialAttempts {
 
     /** Removes the addresses that have not been used recently. */
     void sweep(long now) {
-        for (Iterator<Map.Entry<InetSocketAddress, Dial>> it = dials.entrySet().iterator(); it.hasNext(); ) {
-            Map.Entry<InetSocketAddress, Dial> entry = it.next();
+        for (Iterator<Map.Entry<InetSocketAddress, Dial>> entries =
+                        dials.entrySet().iterator();
+                entries.hasNext(); ) {
+            Map.Entry<InetSocketAddress, Dial> entry = entries.next();
             if (entry.getValue().forgotten(now)) {
-                it.remove();
+                entries.remove();
                 results.remove(entry.getKey());
                 members.remove(entry.getKey());
             }

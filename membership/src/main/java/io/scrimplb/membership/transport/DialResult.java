@@ -49,7 +49,7 @@ public record DialResult(Outcome outcome, String detail) {
          * Returns whether a cluster exists but has refused this member. The member must then not create a second
          * cluster of its own.
          */
-        public boolean forbidsFounding() {
+        public boolean forbidsNewCluster() {
             return switch (this) {
                 case OTHER_VERSION, SECRET_WANTED, NO_SECRET, OTHER_SECRET, TOKEN_EXPIRED, REVOKED, NOT_GRANTED -> true;
                 default -> false;

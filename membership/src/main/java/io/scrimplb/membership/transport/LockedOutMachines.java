@@ -37,7 +37,7 @@ final class LockedOutMachines {
             attempts.put(key, new Attempt(before.machine(), nowNanos));
         } else if (known.size() < MAX_MACHINES
                 && known.stream()
-                                .filter(one -> one.credential()
+                                .filter(attempt -> attempt.credential()
                                         .id()
                                         .equals(machine.credential().id()))
                                 .count()
@@ -49,12 +49,12 @@ final class LockedOutMachines {
     /** Records that a machine has connected successfully and is no longer locked out. */
     synchronized void accepted(String name, String address) {
         attempts.values()
-                .removeIf(one -> one.machine().name().equals(name)
-                        && one.machine().address().equals(address));
+                .removeIf(attempt -> attempt.machine().name().equals(name)
+                        && attempt.machine().address().equals(address));
     }
 
     synchronized List<TrustPort.LockedOut> list(long nowNanos) {
-        attempts.values().removeIf(one -> nowNanos - one.nanos() > REMEMBERED_NANOS);
+        attempts.values().removeIf(attempt -> nowNanos - attempt.nanos() > REMEMBERED_NANOS);
         return attempts.values().stream().map(Attempt::machine).toList();
     }
 }

@@ -286,8 +286,8 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /** Sets the listener for one-line messages about network faults that the operator must fix. */
-    public void onTrouble(Consumer<ClusterProblem> next) {
-        watch.onTrouble(next);
+    public void onProblem(Consumer<ClusterProblem> next) {
+        watch.onProblem(next);
     }
 
     /** Sets the listener for messages and connection events, or null to discard them. */

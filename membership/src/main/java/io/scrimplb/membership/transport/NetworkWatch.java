@@ -24,7 +24,7 @@ final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
     /** The number of {@code sweep} calls per network check. */
-    private static final int CALM_SWEEPS = 4;
+    private static final int SWEEPS_PER_CHECK = 4;
 
     /** With no connections or listen addresses to watch, the network is checked only once per 20 sweep intervals. */
     private static final int UNUSED_SWEEPS = 20;
@@ -40,7 +40,7 @@ final class NetworkWatch implements AutoCloseable {
         created.setDaemon(true);
         return created;
     });
-    private volatile Consumer<ClusterProblem> trouble = message -> {};
+    private volatile Consumer<ClusterProblem> problemListener = message -> {};
 
     // Accessed only on the event loop.
     private Set<InetAddress> checked = Set.of();
@@ -106,7 +106,7 @@ final class NetworkWatch implements AutoCloseable {
             return;
         }
         Set<InetAddress> used = new HashSet<>();
-        boolean due = ++sweeps >= CALM_SWEEPS || overdue;
+        boolean due = ++sweeps >= SWEEPS_PER_CHECK || overdue;
         for (MemberConnection connection : connections.all()) {
             InetAddress address = connection.local();
             if (address != null) {
@@ -130,12 +130,12 @@ final class NetworkWatch implements AutoCloseable {
      * may lengthen its interval.
      */
     int sweepsPerCheckWhenAlone() {
-        return listenAddresses.isEmpty() ? UNUSED_SWEEPS : CALM_SWEEPS;
+        return listenAddresses.isEmpty() ? UNUSED_SWEEPS : SWEEPS_PER_CHECK;
     }
 
     /** Sets the listener for messages to the operator. */
-    void onTrouble(Consumer<ClusterProblem> next) {
-        trouble = next;
+    void onProblem(Consumer<ClusterProblem> next) {
+        problemListener = next;
     }
 
     private void check(Set<InetAddress> used) {
@@ -168,7 +168,7 @@ final class NetworkWatch implements AutoCloseable {
 
     private void report(ClusterProblem problem) {
         LOG.warn("{}", problem);
-        trouble.accept(problem);
+        problemListener.accept(problem);
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class ClusterSecret {
     private static final int RANDOM_CHARS = 26;
     private static final int BODY_CHARS = RANDOM_CHARS + CheckedBase32.CHECK_CHARS;
     private static final int MAX_CHARS = 1024;
-    private static final String CURE = "; generate a strong secret with 'scrimp config secret'";
+    private static final String ADVICE = "; generate a strong secret with 'scrimp config secret'";
 
     private final String text;
     private final boolean generated;
@@ -81,7 +81,7 @@ public final class ClusterSecret {
     public static ClusterSecret parse(String text, boolean allowWeak) throws SecretException {
         String stripped = text.strip();
         if (stripped.isEmpty()) {
-            throw refused("it is empty" + CURE);
+            throw refused("it is empty" + ADVICE);
         }
         if (stripped.length() > MAX_CHARS) {
             throw refused("it has more than " + MAX_CHARS + " characters; is it the right file?");
@@ -93,11 +93,11 @@ public final class ClusterSecret {
         if (lower.startsWith(JoinToken.PREFIX)) {
             throw refused("it is a join token; set it as join-token instead");
         }
-        if (Invitation.isMeant(lower)) {
+        if (Invitation.hasPrefix(lower)) {
             throw refused("it is an invitation; pass it to --join, or use the 'invitation' setting");
         }
         if (lower.startsWith(API_TOKEN_PREFIX)) {
-            throw refused("it is a token for the admin API" + CURE);
+            throw refused("it is a token for the admin API" + ADVICE);
         }
         Optional<String> body = body(stripped);
         if (body.isPresent() && lower.length() == PREFIX.length() + BODY_CHARS && lower.startsWith(PREFIX)) {
@@ -113,7 +113,7 @@ public final class ClusterSecret {
         Optional<String> weakness = SecretStrength.weakness(own);
         if (weakness.isPresent() && !allowWeak) {
             throw refused(
-                    "it is weak: it " + weakness.get() + CURE + ", or set allow-weak-secret to accept a weak one");
+                    "it is weak: it " + weakness.get() + ADVICE + ", or set allow-weak-secret to accept a weak one");
         }
         return new ClusterSecret(own, false);
     }

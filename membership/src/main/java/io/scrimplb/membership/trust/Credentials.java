@@ -148,7 +148,7 @@ public final class Credentials {
     /** Returns whether the CA with the given fingerprint is currently trusted. */
     public boolean accepts(String authority) {
         return state.own().stream()
-                .anyMatch(one -> one.authority().fingerprint().equals(authority));
+                .anyMatch(identity -> identity.authority().fingerprint().equals(authority));
     }
 
     /** Returns the member id, which is the first 128 bits of the public key's SHA-256 hash. */

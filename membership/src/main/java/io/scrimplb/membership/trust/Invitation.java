@@ -68,7 +68,7 @@ public final class Invitation {
     }
 
     /** Returns whether the text starts with the invitation prefix. */
-    public static boolean isMeant(String text) {
+    public static boolean hasPrefix(String text) {
         return text.strip().startsWith(PREFIX);
     }
 
@@ -79,7 +79,7 @@ public final class Invitation {
      *     invitation:}
      */
     public static Invitation parse(String text) throws SecretException {
-        if (!isMeant(text) || text.length() > MAX_CHARS) {
+        if (!hasPrefix(text) || text.length() > MAX_CHARS) {
             throw refused("it is not an invitation; invitations from 'scrimp invite' begin with " + PREFIX);
         }
         String dense = text.replaceAll("\\s+", "");

@@ -150,7 +150,7 @@ public final class JoinToken {
         if (dense.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             throw refused("it is a token for the admin API; 'scrimp token create --role backend' prints a join token");
         }
-        if (Invitation.isMeant(dense)) {
+        if (Invitation.hasPrefix(dense)) {
             throw refused("it is an invitation; pass it to --join, or use the 'invitation' setting");
         }
         if (!dense.startsWith(PREFIX)) {

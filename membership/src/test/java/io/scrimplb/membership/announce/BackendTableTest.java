@@ -42,7 +42,7 @@ class BackendTableTest {
         assertThat(table.announced("web", announcement(4), SECRET, 60)).isTrue();
 
         assertThat(table.nextDue().orElseThrow()).isBetween(48_000L, 73_000L);
-        assertThat(table.due(80_000)).containsExactly(new BackendTable.Question(WEB, 4));
+        assertThat(table.due(80_000)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
         table.unchanged("web", 4, SECRET, 80_010);
         assertThat(table.nextDue().orElseThrow()).isGreaterThan(120_000);
     }
@@ -85,7 +85,7 @@ class BackendTableTest {
         table.viewChanged(List.of(WEB), false, 0);
 
         assertThat(table.reportedByOther("web", announcement(9), SECRET)).isPresent();
-        assertThat(table.due(50)).containsExactly(new BackendTable.Question(WEB, 9));
+        assertThat(table.due(50)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 9));
         assertThat(table.announced("web", announcement(2), SECRET, 60))
                 .as("it knows better")
                 .isTrue();
@@ -104,7 +104,7 @@ class BackendTableTest {
                 .as("not in the view")
                 .isFalse();
         table.viewChanged(List.of(WEB), true, 20);
-        assertThat(table.due(70)).containsExactly(new BackendTable.Question(WEB, WireMessage.NOTHING_KNOWN));
+        assertThat(table.due(70)).containsExactly(new BackendTable.AnnouncementRequest(WEB, WireMessage.NOTHING_KNOWN));
         assertThat(table.announced("web", announcement(4), SECRET, 80)).isTrue();
     }
 
@@ -115,7 +115,7 @@ class BackendTableTest {
 
         table.viewChanged(List.of(LB, WEB), true, 500);
 
-        assertThat(table.due(500)).containsExactly(new BackendTable.Question(WEB, 4));
+        assertThat(table.due(500)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
     }
 
     @Test

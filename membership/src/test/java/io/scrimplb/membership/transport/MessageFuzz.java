@@ -39,10 +39,6 @@ public final class MessageFuzz {
 
     private MessageFuzz() {}
 
-    static RemoteMember from() {
-        return FROM;
-    }
-
     /** Called by the fuzzer. */
     public static void fuzzerTestOneInput(byte[] input) {
         check(input);

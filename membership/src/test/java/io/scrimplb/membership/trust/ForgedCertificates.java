@@ -55,11 +55,6 @@ final class ForgedCertificates {
         return new ForgedCertificates(issuer.name(), issuer.key());
     }
 
-    ForgedCertificates subject(X500Principal name) {
-        subject = name;
-        return this;
-    }
-
     ForgedCertificates granting(GrantExtension.Kind kind, Grant grant) {
         return json(new GrantExtension(kind, grant).toJson());
     }

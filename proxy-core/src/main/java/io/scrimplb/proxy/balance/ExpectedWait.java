@@ -22,10 +22,10 @@ final class ExpectedWait {
      * Response times below 1 ms count as equal. Otherwise the nearest endpoint would get all requests, for a gain that
      * no client would notice.
      */
-    static final long LEAST_NANOS = 1_000_000;
+    static final long MIN_NANOS = 1_000_000;
 
     /** Under load, an endpoint counts as slower than another once 60% of its recent responses were clearly slower. */
-    private static final double MOST = 0.6;
+    private static final double SLOWER_FRACTION = 0.6;
 
     private static final double NANOS_PER_SECOND = 1e9;
 
@@ -57,8 +57,8 @@ final class ExpectedWait {
         double waitOfB = queue(b);
         if (Math.abs(nanosOfA - nanosOfB) > noticeableNanos
                 && (nanosOfA > nanosOfB ? isSlower(a, b, nanosOfB, nowNanos) : isSlower(b, a, nanosOfA, nowNanos))) {
-            waitOfA *= Math.max(LEAST_NANOS, nanosOfA);
-            waitOfB *= Math.max(LEAST_NANOS, nanosOfB);
+            waitOfA *= Math.max(MIN_NANOS, nanosOfA);
+            waitOfB *= Math.max(MIN_NANOS, nanosOfB);
         }
         return waitOfA < CLEARLY * waitOfB ? -1 : waitOfB < CLEARLY * waitOfA ? 1 : 0;
     }
@@ -72,7 +72,7 @@ final class ExpectedWait {
     private boolean isSlower(Endpoint endpoint, Endpoint other, long nanosOfOther, long nowNanos) {
         boolean quiet = endpoint.state().inFlight() + other.state().inFlight() == 0;
         double slower = endpoint.state().responseTime().shareAbove(nanosOfOther / CLEARLY + noticeableNanos, nowNanos);
-        return nanosOfOther > 0 && slower >= (quiet ? 1 : MOST);
+        return nanosOfOther > 0 && slower >= (quiet ? 1 : SLOWER_FRACTION);
     }
 
     /** Returns the estimated wait at an endpoint, or null if it has not responded yet. */
@@ -82,8 +82,7 @@ final class ExpectedWait {
         return nanos == 0
                 ? null
                 : new Rating(
-                        Rating.Measure.EXPECTED_WAIT,
-                        queue(endpoint) * Math.max(LEAST_NANOS, nanos) / NANOS_PER_SECOND);
+                        Rating.Measure.EXPECTED_WAIT, queue(endpoint) * Math.max(MIN_NANOS, nanos) / NANOS_PER_SECOND);
     }
 
     /**

@@ -17,7 +17,7 @@ final class LatencyBalancer implements Balancer {
 
     LatencyBalancer(List<Endpoint> endpoints) {
         this.endpoints = endpoints.toArray(new Endpoint[0]);
-        this.wait = new ExpectedWait(endpoints, ExpectedWait.LEAST_NANOS);
+        this.wait = new ExpectedWait(endpoints, ExpectedWait.MIN_NANOS);
     }
 
     @Override

@@ -98,11 +98,11 @@ final class StickyBalancer implements Balancer {
         // The response came from another endpoint than the sticky cookie names, perhaps after a retry. If the cookie's
         // endpoint still works, leave the cookie alone so that the client keeps its session.
         Endpoint bound = named(pick);
-        boolean lasts = bound != null
+        boolean keepsBinding = bound != null
                 && !pick.isSessionLost()
                 && pick.admits(bound)
                 && bound.state().health().liveness(pick.nowNanos()) == Liveness.RUNNING;
-        return lasts ? null : cookie + '=' + token + attributes;
+        return keepsBinding ? null : cookie + '=' + token + attributes;
     }
 
     @Override

@@ -7,6 +7,6 @@ import io.scrimplb.proxy.endpoint.EndpointKey;
  *
  * @param reason why the endpoint is unhealthy; empty if it is healthy
  * @param hinted whether the check ran because another load balancer reported the endpoint as unhealthy; see {@link
- *     HealthChecks#doubt}
+ *     HealthChecks#suspect}
  */
 public record CheckChange(EndpointKey endpoint, boolean healthy, String reason, boolean hinted) {}

@@ -29,7 +29,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
      * Maximum random delay before checking an endpoint that a peer reported as unhealthy. The delay spreads the checks
      * when one fault affects many endpoints.
      */
-    private static final long DOUBT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MAX_RECHECK_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Minimum interval between logged failures, so that an application cannot flood the log. */
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -169,12 +169,12 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     }
 
     /** Schedules an early check because a peer found the endpoint unhealthy. */
-    void doubt() {
+    void suspect() {
         if (series.healthy()) {
             hinted = true;
-            series.doubt(target.check());
+            series.suspect(target.check());
             if (request == null) {
-                plan(ThreadLocalRandom.current().nextLong(DOUBT_NANOS));
+                plan(ThreadLocalRandom.current().nextLong(MAX_RECHECK_DELAY_NANOS));
             }
         }
     }
@@ -186,7 +186,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
             return;
         }
         waiting.add(answer);
-        series.doubt(target.check());
+        series.suspect(target.check());
         if (request == null) {
             plan(0);
         }
@@ -270,7 +270,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
             series.restart();
         }
         plan(Math.max(series.nextDelayNanos(target.check(), checks.isOwn(key)), checks.leastDelayNanos()));
-        answered.forEach(one -> one.accept(last));
+        answered.forEach(callback -> callback.accept(last));
     }
 
     private static Outcome outcome(CheckResult result) {

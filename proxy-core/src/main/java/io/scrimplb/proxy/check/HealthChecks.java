@@ -22,7 +22,7 @@ import java.util.function.Predicate;
  * <p>Load balancers can divide the endpoints among themselves. Each checks its own share at the configured interval,
  * and the rest about once a minute.
  *
- * <p>A failed check is reported to the peers; see {@link #doubt}. The fault may be local, so each peer verifies the
+ * <p>A failed check is reported to the peers; see {@link #suspect}. The fault may be local, so each peer verifies the
  * report. All load balancers then check the endpoint until it recovers.
  */
 public final class HealthChecks {
@@ -113,7 +113,7 @@ public final class HealthChecks {
      */
     public synchronized void share(Predicate<EndpointKey> endpoints) {
         share = endpoints;
-        checked.values().forEach(one -> one.loop().executor().execute(one::shareChanged));
+        checked.values().forEach(check -> check.loop().executor().execute(check::shareChanged));
     }
 
     /**
@@ -121,10 +121,10 @@ public final class HealthChecks {
      *
      * @param endpoints selects the endpoints
      */
-    public synchronized void doubt(Predicate<EndpointKey> endpoints) {
+    public synchronized void suspect(Predicate<EndpointKey> endpoints) {
         checked.values().stream()
-                .filter(one -> endpoints.test(one.key()))
-                .forEach(one -> one.loop().executor().execute(one::doubt));
+                .filter(check -> endpoints.test(check.key()))
+                .forEach(check -> check.loop().executor().execute(check::suspect));
     }
 
     /**
@@ -136,8 +136,8 @@ public final class HealthChecks {
      */
     public synchronized void checkNow(Predicate<EndpointKey> endpoints, Consumer<LastCheck> answer) {
         checked.values().stream()
-                .filter(one -> endpoints.test(one.key()))
-                .forEach(one -> one.loop().executor().execute(() -> one.checkNow(answer)));
+                .filter(check -> endpoints.test(check.key()))
+                .forEach(check -> check.loop().executor().execute(() -> check.checkNow(answer)));
     }
 
     /**
@@ -147,9 +147,9 @@ public final class HealthChecks {
      */
     public synchronized Map<EndpointKey, LastCheck> last(Predicate<EndpointKey> endpoints) {
         Map<EndpointKey, LastCheck> found = new HashMap<>();
-        for (CheckedEndpoint one : checked.values()) {
-            if (endpoints.test(one.key()) && !one.last().equals(LastCheck.NONE)) {
-                found.put(one.key(), one.last());
+        for (CheckedEndpoint check : checked.values()) {
+            if (endpoints.test(check.key()) && !check.last().equals(LastCheck.NONE)) {
+                found.put(check.key(), check.last());
             }
         }
         return found;

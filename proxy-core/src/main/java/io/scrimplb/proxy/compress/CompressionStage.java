@@ -10,6 +10,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /** Decides whether to compress a response and adjusts its headers accordingly. Confined to one event loop. */
 public final class CompressionStage implements ResponseStage {
@@ -144,8 +145,8 @@ public final class CompressionStage implements ResponseStage {
     }
 
     private static boolean lists(String list, String element) {
-        for (String each : list.split(",", -1)) {
-            if (each.strip().equalsIgnoreCase(element)) {
+        for (String item : list.split(",", -1)) {
+            if (item.strip().equalsIgnoreCase(element)) {
                 return true;
             }
         }
@@ -179,5 +180,43 @@ public final class CompressionStage implements ResponseStage {
 
     private static String joined(String list, String more) {
         return list.isEmpty() ? more : list + ", " + more;
+    }
+
+    /**
+     * Converts between an application's ETags and the ETags of compressed responses, which must differ (RFC 9110, 8.8.3).
+     * For example, {@code "a"} becomes {@code W/"a-gzip"}.
+     *
+     * <p>The new tag is weak because the same content does not always compress to the same bytes.
+     *
+     * <p>The suffix lets the proxy recognize its own tags in a conditional request and restore the original tags for the
+     * application.
+     */
+    private static final class EntityTags {
+
+        private static final Pattern COMPRESSED = Pattern.compile("W/\"([^\"]*)-(zstd|gzip)\"");
+
+        private EntityTags() {}
+
+        /**
+         * Returns the ETag for the compressed response. A weak tag is returned unchanged, since it is valid for all
+         * codings.
+         */
+        static String compressed(String tag, ContentCoding coding) {
+            if (tag.length() < 2 || !tag.startsWith("\"") || !tag.endsWith("\"")) {
+                return tag;
+            }
+            return "W/" + tag.substring(0, tag.length() - 1) + "-" + coding.token() + "\"";
+        }
+
+        /**
+         * Restores the application's ETags in {@code tags}, which is an {@code If-None-Match} or {@code If-Match} value.
+         * For example, {@code W/"a-gzip"} becomes {@code "a"} if {@code codings} includes gzip.
+         */
+        static String original(String tags, List<ContentCoding> codings) {
+            return COMPRESSED
+                    .matcher(tags)
+                    .replaceAll(tag ->
+                            codings.stream().anyMatch(coding -> coding.token().equals(tag.group(2))) ? "\"$1\"" : "$0");
+        }
     }
 }

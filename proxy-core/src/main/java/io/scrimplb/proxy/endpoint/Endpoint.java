@@ -68,7 +68,7 @@ public final class Endpoint {
     /**
      * Returns whether this endpoint is part of Scrimp and may serve another path than requested, such as {@code
      * /index.html} for {@code /}. If so, the proxy can ask for the final path in order to apply access rules; see
-     * {@link LocalContent#QUESTION}.
+     * {@link LocalContent#QUERY}.
      *
      * <p>Never ask any other endpoint. An ordinary application mistakes the question for a real request, which has not
      * passed the access checks.

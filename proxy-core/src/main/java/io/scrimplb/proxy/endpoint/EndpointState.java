@@ -30,7 +30,7 @@ public final class EndpointState {
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
     private final EndpointHealth health = new EndpointHealth();
-    private final ConnectAttemptDelay connectPatience = new ConnectAttemptDelay();
+    private final ConnectAttemptDelay connectDelay = new ConnectAttemptDelay();
     private final ResponseTime responseTime = new ResponseTime();
     private volatile boolean http1Only;
     private volatile @Nullable ExpectedUse expectedUse;
@@ -158,8 +158,8 @@ public final class EndpointState {
      * Returns the endpoint's adaptive connect delay. If connecting takes longer than this delay, the proxy may try
      * another endpoint.
      */
-    public ConnectAttemptDelay connectPatience() {
-        return connectPatience;
+    public ConnectAttemptDelay connectDelay() {
+        return connectDelay;
     }
 
     /**
@@ -176,7 +176,7 @@ public final class EndpointState {
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
             // The connection succeeded just after we declared the endpoint unreachable. The endpoint is probably just
             // far away, so allow more time to connect in the future.
-            connectPatience.connected(connectPatience.nanos() + slowNanos);
+            connectDelay.connected(connectDelay.nanos() + slowNanos);
         }
         if (!fault.isEmpty()) {
             fault = "";

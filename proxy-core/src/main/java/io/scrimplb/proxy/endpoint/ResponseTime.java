@@ -46,7 +46,7 @@ public final class ResponseTime {
      * Minimum number of samples before an endpoint can be judged slow, because an application's first responses are
      * often slower than usual.
      */
-    private static final int LEAST_RESPONSES = 4;
+    private static final int MIN_RESPONSES = 4;
 
     private static final VarHandle RECENT;
     private static final VarHandle AVERAGE;
@@ -90,7 +90,7 @@ public final class ResponseTime {
             all++;
             above += unit * root * root > nanos ? 1 : 0;
         }
-        return all < LEAST_RESPONSES ? 0 : (double) above / all;
+        return all < MIN_RESPONSES ? 0 : (double) above / all;
     }
 
     /** Returns the average in nanoseconds (at least 1), or 0 if there has been no response. */

@@ -47,12 +47,12 @@ final class DestinationCheck {
     static final int ANSWER_STATUS = 204;
 
     /**
-     * Maximum number of paths in the answer to a {@link FileQuestion}. The question may pass through up to 16 nested
+     * Maximum number of paths in the answer to a {@link FileQuery}. The question may pass through up to 16 nested
      * load balancers, each of which can add a rewritten path. The file server adds one more.
      */
     private static final int MAX_ANSWERED_PATHS = 17;
 
-    private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration PATH_QUERY_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * Maximum number of path segments in a prefix returned by {@link #sitePrefixes}. Each prefix costs several route
@@ -115,11 +115,11 @@ final class DestinationCheck {
             // The proxy cannot predict which path this endpoint will actually serve. If the host has any protected
             // paths, ask the endpoint first, so that access to the actual path can be checked.
             if (hostHasProtection(request.head())) {
-                filters.add(new FileQuestion());
+                filters.add(new FileQuery());
             }
         } else if (substitutes.size() > MAX_PREDICTED_SUBSTITUTES
                 || substitutes.stream().anyMatch(name -> mayBeProtected(name, path, results))) {
-            filters.add(new FileQuestion());
+            filters.add(new FileQuery());
         }
     }
 
@@ -281,8 +281,8 @@ final class DestinationCheck {
      * Returns the upstream of a route. An upstream without endpoints is looked up again in the newest snapshot, because
      * endpoints may have appeared while the request waited.
      */
-    private Upstream upstreamOf(Route of) {
-        Upstream upstream = of.upstream();
+    private Upstream upstreamOf(Route candidate) {
+        Upstream upstream = candidate.upstream();
         return upstream.endpoints().isEmpty() ? latest.getOrDefault(upstream.name(), upstream) : upstream;
     }
 
@@ -321,7 +321,7 @@ final class DestinationCheck {
      * <p>A header on the forwarded request then restricts the endpoint to the checked paths. The check thus stays valid
      * even if the files or the endpoint change.
      */
-    private final class FileQuestion implements RequestFilter {
+    private final class FileQuery implements RequestFilter {
         @Override
         public String name() {
             return "files";
@@ -345,7 +345,7 @@ final class DestinationCheck {
                             forwarded,
                             headers(request),
                             true,
-                            QUESTION_TIMEOUT.plus(upstream.limits().maxWait()),
+                            PATH_QUERY_TIMEOUT.plus(upstream.limits().maxWait()),
                             0),
                     head.text(0, head.methodEnd),
                     answer -> resumed -> allow(answer, ParsedRequest.of(resumed)));
@@ -362,7 +362,7 @@ final class DestinationCheck {
                     head.lines.toList(line -> HeaderField.isForwarded(head.lines.kind[line], request.trusted()));
             List<HttpHeader> headers = new ArrayList<>(request.requestEdits().applyTo(sent, name -> false));
             headers.removeIf(header -> header.is(LocalContent.FILE_HEADER));
-            headers.add(new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
+            headers.add(new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUERY));
             if (head.upgrade) {
                 headers.add(new HttpHeader("Connection", "Upgrade"));
                 headers.add(new HttpHeader("Upgrade", head.value(head.upgradeLine)));

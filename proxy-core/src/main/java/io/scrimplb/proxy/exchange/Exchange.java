@@ -226,24 +226,25 @@ public final class Exchange {
         waiting.onResume(this::resume);
         request.begin(waiting.head(), true);
         charge();
-        SubrequestStream question = waiting.question();
-        if (question != null) {
+        SubrequestStream subrequestStream = waiting.subrequestStream();
+        if (subrequestStream != null) {
             // Start the subrequest in a separate task, because all exchanges on an event loop share buffers that this
             // request is still using.
-            resources.loop().executor().execute(() -> resources.guarded(() -> ask(waiting, question)));
+            resources.loop().executor().execute(() -> resources.guarded(() -> ask(waiting, subrequestStream)));
         }
     }
 
-    private void ask(HeldRequest waiting, SubrequestStream question) {
+    private void ask(HeldRequest waiting, SubrequestStream subrequestStream) {
         if (held != waiting) {
             return;
         }
-        Upstream upstream = question.findUpstream(resources.context().snapshot());
-        RequestHead head =
-                upstream == null ? null : question.begin(resources.loop().tick());
+        Upstream upstream = subrequestStream.findUpstream(resources.context().snapshot());
+        RequestHead head = upstream == null
+                ? null
+                : subrequestStream.begin(resources.loop().tick());
         if (upstream != null && head != null) {
             subrequest = pool.take();
-            subrequest.beginSubrequest(upstream, question, head);
+            subrequest.beginSubrequest(upstream, subrequestStream, head);
         }
     }
 
@@ -258,7 +259,7 @@ public final class Exchange {
         endpoint = null;
         facts.take(head, resources.requestIds());
         facts.logged = new LogFilter(false, 0);
-        facts.isQuestion = from.isQuestion();
+        facts.isPathQuery = from.isPathQuery();
         progress.begin(now());
         accounting.begin(from, head, facts, now(), NetworkSet.NONE);
         accounting.counters(null, upstream);
@@ -270,7 +271,7 @@ public final class Exchange {
      * subrequest is never returned, because its exchange object may already have been reused for another client.
      */
     private @Nullable Exchange runningSubrequest() {
-        return subrequest != null && held != null && subrequest.client == held.question() ? subrequest : null;
+        return subrequest != null && held != null && subrequest.client == held.subrequestStream() ? subrequest : null;
     }
 
     /** Sends the request to an endpoint of its route, or to its responder. */
@@ -283,10 +284,10 @@ public final class Exchange {
         request.limit(facts);
         // Internal lookups, such as asking which file a URL maps to, must not disturb the round-robin order of real
         // requests. Run these lookups on a copy of the upstream.
-        Upstream among = facts.isQuestion ? upstream.copy() : upstream;
+        Upstream among = facts.isPathQuery ? upstream.copy() : upstream;
         search.begin(among, snapshot().connectTimeout(upstream), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
-        facts.inTree(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
+        facts.recordForwarding(from.listener().forParents(), upstream, accounting.clientAddress(), trusted);
         facts.addScriptContext(head, from.peer(), upstream);
         try {
             boolean oneRequest = search.usesConnectionOnce(head, facts.connectionLogin || from.bound() != null);
@@ -412,7 +413,7 @@ public final class Exchange {
     /** Returns a copy of the request head, together with the client's address and whether the client uses TLS. */
     RequestInfo describe(RequestHead head) {
         boolean secure = isFromLoadBalancer()
-                ? ForwardedClient.cameByHttps(head)
+                ? ForwardedClient.usedHttps(head)
                 : client().peer().secure();
         return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
     }
@@ -420,7 +421,7 @@ public final class Exchange {
     // ---- Finding an endpoint
 
     private void findEndpoint() {
-        BoundConnections.Connection bound = facts.isQuestion ? null : search.takeBound(client().bound());
+        BoundConnections.Connection bound = facts.isPathQuery ? null : search.takeBound(client().bound());
         if (bound == null) {
             tryNextEndpoint();
         } else {
@@ -456,7 +457,7 @@ public final class Exchange {
     }
 
     private void use(Endpoint chosen) {
-        if (facts.isQuestion && !chosen.mayChangePath()) {
+        if (facts.isPathQuery && !chosen.mayChangePath()) {
             search.attempt().end(Outcome.ABANDONED);
             reply(LocalReply.of(DestinationCheck.ANSWER_STATUS));
             return;
@@ -522,7 +523,7 @@ public final class Exchange {
     /** Forwards an interim response (1xx). Some applications send many of them to show that they are still working. */
     public void interimResponse(ResponseHead head) {
         progress.interim();
-        if (facts.modern && !isPreflight()) {
+        if (facts.atLeastHttp11 && !isPreflight()) {
             facts.responseEdits.dropReserved(head.lines);
             client().interim(head);
             written();
@@ -737,7 +738,7 @@ public final class Exchange {
      */
     public void endpointLost(EndpointStream connection) {
         endpoint = null;
-        if (progress.responseStarted() || (progress.hasInterims() && facts.modern)) {
+        if (progress.responseStarted() || (progress.hasInterims() && facts.atLeastHttp11)) {
             fail(LocalReply.UPSTREAM_RESET);
         } else if (connection.answering()) {
             badResponse("the connection was closed in the middle of the response header", "");
@@ -794,13 +795,13 @@ public final class Exchange {
 
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
-        accounting.lasts();
+        accounting.updateUsage();
         if (isFromLoadBalancer()) {
             return;
         }
         Exchange asking = runningSubrequest();
-        if (asking != null && asking.client instanceof SubrequestStream question) {
-            LocalReply exceeded = question.exceededLimit(nowNanos);
+        if (asking != null && asking.client instanceof SubrequestStream subrequestStream) {
+            LocalReply exceeded = subrequestStream.exceededLimit(nowNanos);
             if (exceeded == null) {
                 asking.sweep(nowNanos);
             } else {
@@ -849,7 +850,7 @@ public final class Exchange {
         if (request.done()) {
             attempt.waiting(request.endNanos());
         }
-        boolean gone = attempt.doubtsHost() && attempt.isHostGone(from.hostSilence());
+        boolean gone = attempt.needsHostCheck() && attempt.isHostGone(from.hostSilence());
         if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
             dropEndpoint();
             attempt.end(Outcome.TIMEOUT);

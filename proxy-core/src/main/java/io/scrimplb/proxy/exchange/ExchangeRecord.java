@@ -121,8 +121,8 @@ public final class ExchangeRecord {
     }
 
     /** Sets the counters and the upstream to which the request is attributed. */
-    void counters(@Nullable RequestCounters of, @Nullable Upstream routed) {
-        counters = of;
+    void counters(@Nullable RequestCounters routeCounters, @Nullable Upstream routed) {
+        counters = routeCounters;
         upstream = routed;
     }
 
@@ -175,22 +175,22 @@ public final class ExchangeRecord {
     /**
      * Updates the usage counters while the exchange is still open, because a download or WebSocket may last for days.
      */
-    void lasts() {
-        ClientStream of = client;
+    void updateUsage() {
+        ClientStream stream = client;
         Upstream to = upstream;
-        if (of != null && to != null && counters != null) {
-            countUsage(of, to.counters());
+        if (stream != null && to != null && counters != null) {
+            countUsage(stream, to.counters());
         }
     }
 
-    private void countUsage(ClientStream of, ApplicationCounters usage) {
+    private void countUsage(ClientStream stream, ApplicationCounters usage) {
         int loop = resources.loop().index();
         if (!counted) {
             counted = true;
             usage.request(loop);
         }
-        long in = Math.max(0, of.bytesIn() - countedIn);
-        long out = Math.max(0, of.bytesOut() - countedOut);
+        long in = Math.max(0, stream.bytesIn() - countedIn);
+        long out = Math.max(0, stream.bytesOut() - countedOut);
         countedIn += in;
         countedOut += out;
         usage.transferred(loop, in, out);
@@ -198,8 +198,8 @@ public final class ExchangeRecord {
 
     /** Counts and logs the exchange. A second call does nothing. */
     void end(@Nullable ErrorCause ending, int retries) {
-        ClientStream of = client;
-        if (!open || of == null) {
+        ClientStream stream = client;
+        if (!open || stream == null) {
             return;
         }
         open = false;
@@ -215,7 +215,7 @@ public final class ExchangeRecord {
                     failure == null ? status : SERVER_ERROR,
                     total,
                     resources.loop().now());
-            countUsage(of, application);
+            countUsage(stream, application);
             if (failure != null || status >= SERVER_ERROR || cause == ErrorCause.RESPONSE_CUT) {
                 application.failed(loop);
             }
@@ -224,7 +224,7 @@ public final class ExchangeRecord {
             application.error(loop, cause);
         }
         try {
-            log(of, cause, total, retries);
+            log(stream, cause, total, retries);
         } finally {
             // Mark the exchange as ended even if logging fails, or it would count as active forever.
             resources.context().ended(loop, activity);
@@ -237,7 +237,7 @@ public final class ExchangeRecord {
         }
     }
 
-    private void log(ClientStream of, @Nullable ErrorCause cause, long total, int retries) {
+    private void log(ClientStream stream, @Nullable ErrorCause cause, long total, int retries) {
         Upstream to = upstream;
         RequestCounters requests = counters;
         String application = to == null ? null : to.name();
@@ -258,15 +258,15 @@ public final class ExchangeRecord {
         log.write(new AccessRecord(
                 System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(total),
                 application,
-                of.listener().name(),
-                of.listener().port(),
+                stream.listener().name(),
+                stream.listener().port(),
                 request.host(),
                 request.method(),
                 request.path(),
                 request.protocol(),
                 status,
-                of.bytesIn() - bytesInBefore,
-                of.bytesOut() - bytesOutBefore,
+                stream.bytesIn() - bytesInBefore,
+                stream.bytesOut() - bytesOutBefore,
                 from,
                 endpoint,
                 connectNanos,
@@ -277,7 +277,7 @@ public final class ExchangeRecord {
                 about.requestId(),
                 request.userAgent(),
                 request.referer(),
-                tlsVersion(of)));
+                tlsVersion(stream)));
     }
 
     private static boolean isChosen(LogFilter by, RequestSeverity severity) {
@@ -296,7 +296,7 @@ public final class ExchangeRecord {
      */
     public static void refused(
             ExchangeResources resources,
-            ClientStream of,
+            ClientStream stream,
             String protocol,
             LocalReply reply,
             String requestId,
@@ -307,11 +307,11 @@ public final class ExchangeRecord {
         ErrorCause cause = reply.cause();
         ApplicationCounters usage = resources.context().unattributed();
         usage.request(loop);
-        usage.transferred(loop, of.bytesIn() - of.bytesInBeforeHead(), bytesOut);
+        usage.transferred(loop, stream.bytesIn() - stream.bytesInBeforeHead(), bytesOut);
         if (cause != null) {
             usage.error(loop, cause);
         }
-        RouteTable table = resources.context().snapshot().routes(of.listener());
+        RouteTable table = resources.context().snapshot().routes(stream.listener());
         if (table != null) {
             table.unrouted()
                     .finished(loop, reply.status(), total, resources.loop().now());
@@ -326,16 +326,16 @@ public final class ExchangeRecord {
         log.write(new AccessRecord(
                 System.currentTimeMillis() - TimeUnit.NANOSECONDS.toMillis(total),
                 null,
-                of.listener().name(),
-                of.listener().port(),
+                stream.listener().name(),
+                stream.listener().port(),
                 null,
                 null,
                 null,
                 protocol,
                 reply.status(),
-                of.bytesIn() - of.bytesInBeforeHead(),
+                stream.bytesIn() - stream.bytesInBeforeHead(),
                 bytesOut,
-                of.peer().inet(),
+                stream.peer().inet(),
                 null,
                 -1,
                 -1,
@@ -345,11 +345,11 @@ public final class ExchangeRecord {
                 requestId,
                 null,
                 null,
-                tlsVersion(of)));
+                tlsVersion(stream)));
     }
 
-    private static @Nullable String tlsVersion(ClientStream of) {
-        TlsSession tls = of.peer().tls();
+    private static @Nullable String tlsVersion(ClientStream stream) {
+        TlsSession tls = stream.peer().tls();
         return tls == null ? null : tls.version();
     }
 }

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.HostSyntax;
 import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -219,7 +220,7 @@ final class FilterRunner extends ParsedRequest {
      */
     @Nullable
     RequestCounters counters() {
-        if (facts().isQuestion) {
+        if (facts().isPathQuery) {
             return null;
         }
         if (route != null) {
@@ -237,8 +238,8 @@ final class FilterRunner extends ParsedRequest {
             return false;
         }
         FilterChain filters = found.filters();
-        if (LocalContent.QUESTION.equals(checkedByParent())) {
-            return passesAsQuestion(found);
+        if (LocalContent.QUERY.equals(checkedByParent())) {
+            return passesAsPathQuery(found);
         }
         return (filters == null || passes(filters, 0)) && passesDestination(found);
     }
@@ -249,8 +250,8 @@ final class FilterRunner extends ParsedRequest {
      *
      * @return true if the query must also go to an endpoint, which may change the path again
      */
-    private boolean passesAsQuestion(Route found) {
-        facts().isQuestion = true;
+    private boolean passesAsPathQuery(Route found) {
+        facts().isPathQuery = true;
         log(new LogFilter(false, 0));
         reply = found.filters() == null ? null : found.filters().applyRewrites(this);
         String path = rewrittenPath();
@@ -513,10 +514,10 @@ final class FilterRunner extends ParsedRequest {
     }
 
     @Override
-    public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
+    public void ask(Subrequest subrequest, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         CompletableFuture<LocalReply> answer = new CompletableFuture<>();
-        var asking =
-                new SubrequestStream(question, askedMethod, stream(), client(), facts().requestId(), answer::complete);
+        var asking = new SubrequestStream(
+                subrequest, askedMethod, stream(), client(), facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
         waiting.awaits(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));
@@ -537,5 +538,33 @@ final class FilterRunner extends ParsedRequest {
 
     private RequestFacts facts() {
         return Objects.requireNonNull(facts, TOO_LATE);
+    }
+
+    /**
+     * Builds the {@code Alt-Svc} header that advertises HTTP/3 (RFC 7838; RFC 9114, 3.1.1). The header names the port that
+     * the client requested, because a container or router may have remapped the listener's port. Any {@code Alt-Svc} header
+     * from the application is replaced, because it refers to the application's own ports. Not thread-safe.
+     */
+    private static final class AltSvc {
+        private static final int HTTPS_PORT = HostSyntax.defaultPort(true);
+        private static final int MAX_PORT = 65_535;
+
+        private int port;
+        private @Nullable HeaderEdit field;
+
+        HeaderEdit of(RequestHead request) {
+            int asked = 0;
+            for (int at = request.hostEnd; at < request.authorityEnd; at++) {
+                asked = Ascii.isDigit(request.bytes[at])
+                        ? Math.min(MAX_PORT + 1, asked * 10 + request.bytes[at] - '0')
+                        : 0;
+            }
+            asked = asked == 0 || asked > MAX_PORT ? HTTPS_PORT : asked;
+            if (field == null || asked != port) {
+                port = asked;
+                field = HeaderEdit.set("Alt-Svc", "h3=\":" + asked + "\"");
+            }
+            return field;
+        }
     }
 }

@@ -25,7 +25,7 @@ final class HeldRequest implements SuspendedRequest {
      */
     private @Nullable RequestHead head;
 
-    private @Nullable SubrequestStream question;
+    private @Nullable SubrequestStream subrequestStream;
     private @Nullable FilterChain chain;
     private @Nullable Route route;
     private @Nullable Consumer<RequestFilter> continuation;
@@ -93,17 +93,17 @@ final class HeldRequest implements SuspendedRequest {
 
     /** Records that this request is waiting for a subrequest. The subrequest's memory is charged to this request. */
     void awaits(SubrequestStream asking) {
-        question = asking;
+        subrequestStream = asking;
     }
 
     @Nullable
-    SubrequestStream question() {
-        return question;
+    SubrequestStream subrequestStream() {
+        return subrequestStream;
     }
 
     long heapBytes() {
         return (head == null ? 0 : Footprint.HELD_REQUEST + head.bytes.length + head.lines.indexBytes())
-                + (question == null ? 0 : question.keptBytes());
+                + (subrequestStream == null ? 0 : subrequestStream.keptBytes());
     }
 
     FilterChain chain() {

@@ -36,7 +36,7 @@ public final class OutgoingRequest {
     private boolean unframed;
     private boolean moreSent;
     private boolean kept;
-    private boolean worthKeeping;
+    private boolean keepsBody;
     private long endNanos;
     private long maxBytes;
     private boolean discarding;
@@ -57,7 +57,7 @@ public final class OutgoingRequest {
         idempotent = head.idempotent();
         // Buffer the body only if a retry is possible. Over HTTP/1.1, this requires an idempotent request. Over HTTP/2,
         // even a POST can be retried if the endpoint refuses it unprocessed.
-        worthKeeping = !framed || idempotent;
+        keepsBody = !framed || idempotent;
         unframed = !framed && head.unknownLength();
         contentLength = head.lines.contentLength;
         bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
@@ -204,7 +204,7 @@ public final class OutgoingRequest {
         if (!kept) {
             return;
         }
-        if (worthKeeping && first.length() - headLength + part.readableBytes() <= KEPT_BYTES) {
+        if (keepsBody && first.length() - headLength + part.readableBytes() <= KEPT_BYTES) {
             first.put(part.duplicate());
         } else {
             drop();

@@ -32,7 +32,7 @@ public final class RequestFacts {
      * Whether the client speaks HTTP/1.1 or later. An HTTP/1.0 client does not understand chunked bodies, interim
      * responses or trailers.
      */
-    public boolean modern;
+    public boolean atLeastHttp11;
 
     public boolean keepAlive;
     public boolean isHead;
@@ -75,7 +75,7 @@ public final class RequestFacts {
      * Whether this is an internal query for the path actually served, such as {@code /docs/index.html} for {@code
      * /docs/}. Such queries bypass the access filters and must never reach an application.
      */
-    boolean isQuestion;
+    boolean isPathQuery;
 
     /** The maximum body size, set by filters. */
     long maxBodyBytes;
@@ -115,17 +115,17 @@ public final class RequestFacts {
      * The client address to send as the only value of {@code X-Forwarded-For}, or null to build the header as usual.
      * Used when a request passes through a chain of our own load balancers.
      */
-    byte @Nullable [] treeClient;
+    byte @Nullable [] soleForwardedFor;
 
     /**
      * Records whether a parent load balancer sent the request, and which client address to forward. In a chain, only
      * the outermost load balancer can identify the client. The others pass that address on unchanged.
      */
-    void inTree(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
+    void recordForwarding(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;
         if (trusted) {
             forwardedClient = ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII);
-            treeClient = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
+            soleForwardedFor = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
         }
     }
 
@@ -139,7 +139,7 @@ public final class RequestFacts {
 
     /**
      * Sets the {@link ScriptContext} header if the request may reach a script, or if a child load balancer needs it to
-     * learn the user. Call after {@link #inTree}.
+     * learn the user. Call after {@link #recordForwarding}.
      */
     void addScriptContext(RequestHead head, ClientPeer peer, Upstream to) {
         String ofParent = fromParent ? head.firstValue(ScriptContext.HEADER.toLowerCase(Locale.ROOT)) : null;
@@ -207,7 +207,7 @@ public final class RequestFacts {
     }
 
     public void take(RequestHead head, RequestIds ids) {
-        modern = head.minorVersion == 1;
+        atLeastHttp11 = head.minorVersion == 1;
         keepAlive = head.keepAlive();
         isHead = head.methodIs("HEAD");
         // An HTTP/1.1 client gets response trailers only if it asks for them. In HTTP/2, every client supports them.
@@ -218,9 +218,9 @@ public final class RequestFacts {
         responseEdits.clear();
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
-        isQuestion = false;
+        isPathQuery = false;
         user = null;
-        treeClient = null;
+        soleForwardedFor = null;
         forwardedClient = null;
         logged = LogFilter.ALL;
         connectionLogin = head.connectionLogin;

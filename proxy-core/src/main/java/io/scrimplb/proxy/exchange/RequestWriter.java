@@ -95,7 +95,7 @@ public final class RequestWriter {
             connection(head, last, out);
         }
         if (trusted) {
-            extendForwarding(head, peer, facts.treeClient, out);
+            extendForwarding(head, peer, facts.soleForwardedFor, out);
         } else {
             out.put(X_FORWARDED_FOR);
             out.put(peer.address());

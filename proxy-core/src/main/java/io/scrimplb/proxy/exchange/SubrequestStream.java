@@ -47,7 +47,7 @@ final class SubrequestStream implements ClientStream {
     private final int maxBodyBytes;
     private final ListenerHandle listener;
     private final ClientPeer peer;
-    private final boolean isQuestion;
+    private final boolean isPathQuery;
 
     private final Consumer<LocalReply> done;
 
@@ -64,7 +64,7 @@ final class SubrequestStream implements ClientStream {
 
     /**
      * Creates a stream for a request that the proxy itself makes. This is either a plain GET or a {@linkplain
-     * RequestFacts#isQuestion lookup} of the file behind a URL.
+     * RequestFacts#isPathQuery lookup} of the file behind a URL.
      *
      * @param askedMethod for a lookup, the HTTP method of the client's request; null for a plain GET
      * @param client the client address reported to the upstream
@@ -81,7 +81,7 @@ final class SubrequestStream implements ClientStream {
         this.upstreamName = request.upstream();
         this.timeout = request.timeout();
         this.maxBodyBytes = request.maxBodyBytes();
-        this.isQuestion = askedMethod != null;
+        this.isPathQuery = askedMethod != null;
         this.unsent = head(askedMethod == null ? "GET" : askedMethod, request, requestId);
         // Copy the listener without its settings, which are meant only for client requests. For example, the original
         // listener may have retries disabled.
@@ -129,8 +129,8 @@ final class SubrequestStream implements ClientStream {
         return head;
     }
 
-    boolean isQuestion() {
-        return isQuestion;
+    boolean isPathQuery() {
+        return isPathQuery;
     }
 
     private static byte[] head(String method, Subrequest request, String requestId) {

@@ -32,7 +32,7 @@ final class UpgradedExchange implements ByteRelay.Events {
      * @return a fixed error message, or null if the upgrade may proceed
      */
     static @Nullable String fault(ResponseHead head, RequestFacts facts, boolean requestSent) {
-        if (facts.isQuestion || !facts.askedFor(head)) {
+        if (facts.isPathQuery || !facts.askedFor(head)) {
             return "an upgrade that the client did not request";
         }
         // Protocols can be switched only after the whole request has been sent, because the request body must precede
@@ -51,8 +51,8 @@ final class UpgradedExchange implements ByteRelay.Events {
     }
 
     @Override
-    public void lasts(long nowNanos) {
-        accounting.lasts();
+    public void updateUsage(long nowNanos) {
+        accounting.updateUsage();
     }
 
     @Override

@@ -71,13 +71,17 @@ final class ExplanationBuilder {
     }
 
     void filters(List<PassedFilter> passed) {
-        for (PassedFilter one : passed) {
-            LocalReply reply = one.reply();
-            filters.add(new FilterStep(one.name(), one.route(), effect(one), reply == null && !one.suspends()));
-            if (one.suspends()) {
+        for (PassedFilter passedFilter : passed) {
+            LocalReply reply = passedFilter.reply();
+            filters.add(new FilterStep(
+                    passedFilter.name(),
+                    passedFilter.route(),
+                    effect(passedFilter),
+                    reply == null && !passedFilter.suspends()));
+            if (passedFilter.suspends()) {
                 end(
                         Fate.Kind.WAITS,
-                        "the filter " + one.name() + " holds the request until access is granted or denied");
+                        "the filter " + passedFilter.name() + " holds the request until access is granted or denied");
             }
         }
     }
@@ -114,12 +118,13 @@ final class ExplanationBuilder {
      */
     void routes(List<ListedRoute> ofHost, String path, @Nullable Route taken) {
         List<ListedRoute> all = new ArrayList<>(ofHost);
-        all.sort(Comparator.comparing((ListedRoute one) -> !one.matches(path))
-                .thenComparing(one -> one.matches(path) ? 0 : -common(one.pathPrefix(), path)));
-        for (ListedRoute one : all) {
-            String application = one.route().upstream().name();
-            RouteStep step = new RouteStep(one.host(), one.pathPrefix(), application, one.matches(path));
-            if (route.isEmpty() && one.route() == taken) {
+        all.sort(Comparator.comparing((ListedRoute candidate) -> !candidate.matches(path))
+                .thenComparing(candidate -> candidate.matches(path) ? 0 : -common(candidate.pathPrefix(), path)));
+        for (ListedRoute candidate : all) {
+            String application = candidate.route().upstream().name();
+            RouteStep step =
+                    new RouteStep(candidate.host(), candidate.pathPrefix(), application, candidate.matches(path));
+            if (route.isEmpty() && candidate.route() == taken) {
                 route = Optional.of(step);
             } else if (otherRoutes.size() < MAX_OTHER_ROUTES) {
                 otherRoutes.add(step);
@@ -128,9 +133,9 @@ final class ExplanationBuilder {
     }
 
     /** Returns the length of the common prefix of two strings. */
-    private static int common(String one, String other) {
+    private static int common(String path, String other) {
         int length = 0;
-        while (length < Math.min(one.length(), other.length()) && one.charAt(length) == other.charAt(length)) {
+        while (length < Math.min(path.length(), other.length()) && path.charAt(length) == other.charAt(length)) {
             length++;
         }
         return length;

@@ -40,7 +40,7 @@ final class OpenListeners {
                 found.add(new Open(handle, address, http == null ? raw : http.tls() ? "https" : "http"));
             }
         }
-        found.sort(Comparator.comparing(one -> one.handle().name()));
+        found.sort(Comparator.comparing(listener -> listener.handle().name()));
         open = List.copyOf(found);
     }
 
@@ -51,11 +51,11 @@ final class OpenListeners {
     @Nullable
     Open at(HypotheticalRequest request) {
         Open found = null;
-        for (Open one : open) {
-            if (one.address().getPort() == request.port()
-                    && one.protocol().equals("udp") == request.isUdp()
-                    && (found == null || isAt(one.address().getAddress(), request.host()))) {
-                found = one;
+        for (Open listener : open) {
+            if (listener.address().getPort() == request.port()
+                    && listener.protocol().equals("udp") == request.isUdp()
+                    && (found == null || isAt(listener.address().getAddress(), request.host()))) {
+                found = listener;
             }
         }
         return found;
@@ -68,23 +68,25 @@ final class OpenListeners {
     /** Returns hints about other listeners that would forward the request. */
     List<String> elsewhere(HypotheticalRequest request) {
         List<String> advice = new ArrayList<>();
-        for (Open one : open) {
-            if (one.handle().forParents()) {
+        for (Open listener : open) {
+            if (listener.handle().forParents()) {
                 continue;
             }
-            Upstream session = snapshot.session(one.handle());
+            Upstream session = snapshot.session(listener.handle());
             if (session != null
-                    && one.address().getPort() == request.port()
-                    && !one.protocol().equals(request.scheme())) {
-                advice.add("Use " + request.at(one.protocol(), request.port()).url() + ", where " + session.name()
-                        + " is served.");
-            } else if (one.protocol().startsWith("http") && request.scheme().startsWith("http")) {
-                HypotheticalRequest there =
-                        request.at(one.protocol(), one.address().getPort());
-                Route route = there.equals(request) ? null : route(there, one);
+                    && listener.address().getPort() == request.port()
+                    && !listener.protocol().equals(request.scheme())) {
+                advice.add(
+                        "Use " + request.at(listener.protocol(), request.port()).url() + ", where " + session.name()
+                                + " is served.");
+            } else if (listener.protocol().startsWith("http")
+                    && request.scheme().startsWith("http")) {
+                HypotheticalRequest alternative =
+                        request.at(listener.protocol(), listener.address().getPort());
+                Route route = alternative.equals(request) ? null : route(alternative, listener);
                 if (route != null) {
-                    advice.add(
-                            "Use " + there.url() + ", where " + route.upstream().name() + " is served.");
+                    advice.add("Use " + alternative.url() + ", where "
+                            + route.upstream().name() + " is served.");
                 }
             }
         }

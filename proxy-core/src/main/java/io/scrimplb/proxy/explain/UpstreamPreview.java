@@ -40,13 +40,13 @@ final class UpstreamPreview {
     /** Number of simulated selections. This sample size gives a margin of error of 1% at 95% confidence. */
     private static final int CHOICES = 10_000;
 
-    private static final int LEAST_CHOICES = 1_000;
+    private static final int MIN_CHOICES = 1_000;
 
     /**
      * Limits the cost of a preview to tens of milliseconds. The cost is the number of simulated selections times the
      * number of endpoints, because each selection may examine every endpoint.
      */
-    private static final int MAX_LOOKS = 4_000_000;
+    private static final int MAX_EVALUATIONS = 4_000_000;
 
     private final Upstream upstream;
     private final RequestView request;
@@ -60,8 +60,10 @@ final class UpstreamPreview {
         this.upstream = upstream.copy();
         this.request = request;
         this.choices = Math.max(
-                LEAST_CHOICES,
-                Math.min(CHOICES, MAX_LOOKS / Math.max(1, upstream.endpoints().size())));
+                MIN_CHOICES,
+                Math.min(
+                        CHOICES,
+                        MAX_EVALUATIONS / Math.max(1, upstream.endpoints().size())));
         this.queues = EndpointChoice.mustQueue(upstream);
         pick.at(System.nanoTime());
         pick.limit(upstream.limits().maxInFlight());

@@ -51,8 +51,8 @@ public final class AllowFilter implements RequestFilter {
         }
 
         @Override
-        public boolean judgesConnections() {
-            return spec.judgesConnections();
+        public boolean appliesToConnections() {
+            return spec.appliesToConnections();
         }
     }
 

@@ -124,7 +124,8 @@ public final class ChildRewrites {
     private static Rewrites limited(Stream<Replacement> replacements, boolean complete, int maxChars) {
         List<Replacement> all = replacements.distinct().limit(MAX_PREFIXES + 1).toList();
         List<Replacement> kept = all.stream()
-                .filter(each -> each.from().length() + each.to().length() <= maxChars)
+                .filter(replacement ->
+                        replacement.from().length() + replacement.to().length() <= maxChars)
                 .limit(MAX_PREFIXES)
                 .toList();
         return new Rewrites(kept, complete && kept.size() == all.size());
@@ -139,13 +140,13 @@ public final class ChildRewrites {
     static List<ConditionalFilter.PrefixRewrite> compile(Rewrites below) {
         List<ConditionalFilter.PrefixRewrite> rewrites = new ArrayList<>();
         Map<String, List<String>> prefixesByTarget = new LinkedHashMap<>();
-        for (Replacement each : below.replacements()) {
-            if (each.ofAllPaths()) {
+        for (Replacement replacement : below.replacements()) {
+            if (replacement.ofAllPaths()) {
                 prefixesByTarget
-                        .computeIfAbsent(each.to(), target -> new ArrayList<>())
-                        .add(each.from());
+                        .computeIfAbsent(replacement.to(), target -> new ArrayList<>())
+                        .add(replacement.from());
             } else {
-                rewrites.add(rewrite(List.of(each.from()), each.to(), false));
+                rewrites.add(rewrite(List.of(replacement.from()), replacement.to(), false));
             }
         }
         prefixesByTarget.forEach((target, prefixes) -> rewrites.add(rewrite(prefixes, target, true)));

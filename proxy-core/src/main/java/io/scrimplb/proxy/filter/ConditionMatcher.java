@@ -440,8 +440,8 @@ final class ConditionMatcher {
         return false;
     }
 
-    private boolean isSame(String one, String other) {
-        return lenient ? one.equalsIgnoreCase(other) : one.equals(other);
+    private boolean isSame(String text, String other) {
+        return lenient ? text.equalsIgnoreCase(other) : text.equals(other);
     }
 
     private boolean fitsHeader(RequestHead head, boolean trusted, String name, List<String> values) {

@@ -156,7 +156,7 @@ final class ConditionalFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        RequestFilter action = judge(ParsedRequest.of(request)).action;
+        RequestFilter action = evaluate(ParsedRequest.of(request)).action;
         if (action == null && filter instanceof HeadersFilter headers) {
             headers.removeForgedUser(ParsedRequest.of(request).requestEdits());
         }
@@ -165,7 +165,7 @@ final class ConditionalFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        Verdict verdict = judge(ParsedRequest.of(request));
+        Verdict verdict = evaluate(ParsedRequest.of(request));
         ParsedRequest.of(request).explain(verdict::toString);
         return verdict.action == null ? null : verdict.action.preview(request);
     }
@@ -179,7 +179,7 @@ final class ConditionalFilter implements RequestFilter {
 
     /** Returns whether the filter's conditions match the original request, before any rewrite. */
     boolean isAppliedTo(ParsedRequest request) {
-        return judge(request).equals(applies);
+        return evaluate(request).equals(applies);
     }
 
     /**
@@ -200,7 +200,7 @@ final class ConditionalFilter implements RequestFilter {
         Map<Condition, Verdict> exemptions = exemptions(results.request().head(), matches);
         RequestFilter found = null;
         for (Rule rule : forDestination) {
-            Verdict verdict = judgePath(rule, exemptions, destination);
+            Verdict verdict = evaluatePath(rule, exemptions, destination);
             if (verdict.equals(preflight)) {
                 found = verdict.action;
             } else if (verdict.action != null) {
@@ -216,7 +216,7 @@ final class ConditionalFilter implements RequestFilter {
      */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
-        return judge(head, client, false, head.path()).equals(applies) ? filter : null;
+        return evaluate(head, client, false, head.path()).equals(applies) ? filter : null;
     }
 
     /**
@@ -239,16 +239,16 @@ final class ConditionalFilter implements RequestFilter {
                 : null;
     }
 
-    private Verdict judge(ParsedRequest request) {
+    private Verdict evaluate(ParsedRequest request) {
         RequestHead head = request.head();
-        return judge(head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
+        return evaluate(head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
     }
 
-    private Verdict judge(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+    private Verdict evaluate(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
         String mismatch = written.when.mismatch(head, client, trusted, path);
         return mismatch != null
                 ? new Verdict(null, mismatch)
-                : judgePath(
+                : evaluatePath(
                         written,
                         exemptions(head, exception -> exception.mismatch(head, client, trusted, path) == null),
                         path);
@@ -278,7 +278,7 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     /** Tests the paths of a rule against each way of decoding the request's path. */
-    private Verdict judgePath(Rule rule, Map<Condition, Verdict> candidates, RequestPath path) {
+    private Verdict evaluatePath(Rule rule, Map<Condition, Verdict> candidates, RequestPath path) {
         @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
         int reach = rule.when.reach(path);
         for (int i = 0; i < exemptions.length; i++) {
@@ -289,13 +289,14 @@ final class ConditionalFilter implements RequestFilter {
             }
         }
         boolean aliasFits = rule.when.fitsAlias(path, reach);
-        Verdict verdict = judge(rule, exemptions, path.decoded(), aliasFits);
-        return path.anyReading(reach, reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
+        Verdict verdict = evaluate(rule, exemptions, path.decoded(), aliasFits);
+        return path.anyReading(
+                        reach, reading -> evaluate(rule, exemptions, reading, aliasFits).action != verdict.action)
                 ? undecided
                 : verdict;
     }
 
-    private Verdict judge(Rule rule, @Nullable Verdict[] exemptions, String reading, boolean aliasFits) {
+    private Verdict evaluate(Rule rule, @Nullable Verdict[] exemptions, String reading, boolean aliasFits) {
         String mismatch = aliasFits ? null : rule.when.mismatch(reading);
         if (mismatch != null) {
             return new Verdict(null, mismatch);

@@ -322,7 +322,10 @@ public final class FilterChain {
             throw new IllegalArgumentException("the filters change more than " + MAX_HEADER_EDITS + " headers");
         }
         if (conditions.size() > MAX_CONDITIONS
-                || conditions.stream().mapToInt(one -> one.suffixes().size()).sum() > MAX_SUFFIXES) {
+                || conditions.stream()
+                                .mapToInt(matcher -> matcher.suffixes().size())
+                                .sum()
+                        > MAX_SUFFIXES) {
             throw new IllegalArgumentException(
                     "the filters have more than " + MAX_CONDITIONS + " conditions or " + MAX_SUFFIXES + " suffixes");
         }
@@ -414,9 +417,10 @@ public final class FilterChain {
 
     private boolean admits(InetAddress client, String host, boolean skipAwaited) {
         String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
-        for (RequestFilter each : filters) {
-            RequestFilter filter =
-                    each instanceof ConditionalFilter conditional ? conditional.forConnection(client, name) : each;
+        for (RequestFilter candidate : filters) {
+            RequestFilter filter = candidate instanceof ConditionalFilter conditional
+                    ? conditional.forConnection(client, name)
+                    : candidate;
             if (filter instanceof AllowFilter allow) {
                 boolean skipped = skipAwaited && allow.awaitedList(client) != null;
                 if (!skipped && !allow.admits(client)) {
@@ -440,8 +444,9 @@ public final class FilterChain {
      * @param host the TLS server name, or empty if there is none
      */
     public boolean needsClientCertificate(String host) {
-        for (RequestFilter each : filters) {
-            RequestFilter filter = each instanceof ConditionalFilter conditional ? conditional.forHost(host) : each;
+        for (RequestFilter candidate : filters) {
+            RequestFilter filter =
+                    candidate instanceof ConditionalFilter conditional ? conditional.forHost(host) : candidate;
             if (filter instanceof ClientCertificateFilter) {
                 return true;
             }
@@ -490,8 +495,8 @@ public final class FilterChain {
      * @return a filter's reply, such as a redirect, or null if there is none
      */
     public @Nullable LocalReply applyRewrites(ParsedRequest request) {
-        for (RequestFilter each : filters) {
-            LocalReply reply = unconditional(each) instanceof RewriteFilter ? each.apply(request) : null;
+        for (RequestFilter candidate : filters) {
+            LocalReply reply = unconditional(candidate) instanceof RewriteFilter ? candidate.apply(request) : null;
             if (reply != null) {
                 return reply;
             }
@@ -553,10 +558,10 @@ public final class FilterChain {
      * @param to receives the filters
      */
     public void addAccessProtection(ConditionResults results, RequestPath destination, List<RequestFilter> to) {
-        for (RequestFilter each : accessProtection) {
-            RequestFilter filter = each instanceof ConditionalFilter conditional
+        for (RequestFilter candidate : accessProtection) {
+            RequestFilter filter = candidate instanceof ConditionalFilter conditional
                     ? conditional.forDestination(results, destination)
-                    : each;
+                    : candidate;
             if (filter != null && filter.appliesToRewrittenRequests()) {
                 to.add(filter);
             }
@@ -565,8 +570,8 @@ public final class FilterChain {
 
     /** Returns the maintenance reply for a client, or null if the client may use the application. */
     public @Nullable LocalReply maintenanceReply(InetAddress client) {
-        for (RequestFilter each : filters) {
-            if (each instanceof MaintenanceFilter maintenance) {
+        for (RequestFilter candidate : filters) {
+            if (candidate instanceof MaintenanceFilter maintenance) {
                 return maintenance.replyTo(client);
             }
         }
@@ -578,9 +583,10 @@ public final class FilterChain {
      * filters, including path rewrites, are skipped.
      */
     public void editRequest(RequestHead head, InetAddress client, HeaderEdits edits, RewrittenTarget target) {
-        for (RequestFilter each : filters) {
-            RequestFilter filter =
-                    each instanceof ConditionalFilter conditional ? conditional.forOwnRequest(head, client) : each;
+        for (RequestFilter candidate : filters) {
+            RequestFilter filter = candidate instanceof ConditionalFilter conditional
+                    ? conditional.forOwnRequest(head, client)
+                    : candidate;
             if (filter instanceof HeadersFilter headers) {
                 headers.editRequest(head, client, edits);
             } else if (filter instanceof RewriteFilter rewrite
@@ -591,8 +597,8 @@ public final class FilterChain {
     }
 
     public void forEachRateLimit(Consumer<RateLimit> action) {
-        for (RequestFilter each : filters) {
-            if (unconditional(each) instanceof RateLimitFilter limiting) {
+        for (RequestFilter candidate : filters) {
+            if (unconditional(candidate) instanceof RateLimitFilter limiting) {
                 action.accept(limiting.limit());
             }
         }

@@ -47,7 +47,7 @@ public abstract class ParsedRequest implements FilteredRequest {
 
     /** Returns whether the client used HTTPS, either to this proxy or to a trusted proxy in front of it. */
     public final boolean isHttps() {
-        return secure() || (trusted() && ForwardedClient.cameByHttps(head()));
+        return secure() || (trusted() && ForwardedClient.usedHttps(head()));
     }
 
     /** Whether a parent in a tree of load balancers sent the request. */
@@ -120,8 +120,8 @@ public abstract class ParsedRequest implements FilteredRequest {
      * @param then receives the reply and returns the next filter to run; see {@link SuspendedRequest#resume}. Called
      *     exactly once, on the event loop
      */
-    public final void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
-        ask(question, null, then);
+    public final void ask(Subrequest subrequest, Function<LocalReply, RequestFilter> then) {
+        ask(subrequest, null, then);
     }
 
     /**
@@ -130,7 +130,7 @@ public abstract class ParsedRequest implements FilteredRequest {
      * @param askedMethod null for an ordinary GET. Pass an HTTP method for a dry run, in which the endpoint only
      *     reports the path that it will serve
      */
-    public void ask(Subrequest question, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
+    public void ask(Subrequest subrequest, @Nullable String askedMethod, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});
     }
 

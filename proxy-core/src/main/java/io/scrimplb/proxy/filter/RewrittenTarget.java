@@ -116,7 +116,7 @@ public final class RewrittenTarget implements ResponseStage {
             }
         });
         List<String> cookies = headers.stream()
-                .filter(one -> one.is(SET_COOKIE))
+                .filter(header -> header.is(SET_COOKIE))
                 .map(HttpHeader::value)
                 .toList();
         List<String> mapped =

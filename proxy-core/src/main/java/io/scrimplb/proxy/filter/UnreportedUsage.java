@@ -56,14 +56,14 @@ final class UnreportedUsage {
         int weakest = -1;
         float least = used;
         for (int slot = first; slot < first + WAYS; slot++) {
-            Entry there = slots.get(slot);
-            if (there != null && there.client == client && there.requests.getAndIncrement() > 0) {
-                there.used = used;
+            Entry occupant = slots.get(slot);
+            if (occupant != null && occupant.client == client && occupant.requests.getAndIncrement() > 0) {
+                occupant.used = used;
                 return;
             }
-            float itsUse = there == null ? -1 : there.used;
-            if (itsUse < least) {
-                least = itsUse;
+            float occupantUse = occupant == null ? -1 : occupant.used;
+            if (occupantUse < least) {
+                least = occupantUse;
                 weakest = slot;
             }
         }
@@ -71,15 +71,6 @@ final class UnreportedUsage {
             slots.set(weakest, new Entry(limit, client, used));
             empty = false;
         }
-    }
-
-    /** Returns the number of clients with unreported requests. */
-    int size() {
-        int size = 0;
-        for (int slot = 0; !empty && slot < slots.length(); slot++) {
-            size += slots.get(slot) == null ? 0 : 1;
-        }
-        return size;
     }
 
     /** Removes and returns up to {@code most} entries, preferring the clients that are closest to their limit. */
@@ -100,9 +91,9 @@ final class UnreportedUsage {
             all.sort(Comparator.comparingDouble(Candidate::used).reversed());
         }
         List<ClientRates.Usage> taken = new ArrayList<>();
-        for (Candidate one : all.subList(0, Math.min(most, all.size()))) {
-            Entry entry = one.entry();
-            slots.compareAndSet(one.slot(), entry, null);
+        for (Candidate candidate : all.subList(0, Math.min(most, all.size()))) {
+            Entry entry = candidate.entry();
+            slots.compareAndSet(candidate.slot(), entry, null);
             taken.add(new ClientRates.Usage(entry.limit, entry.client, entry.requests.getAndSet(TAKEN)));
         }
         return taken;

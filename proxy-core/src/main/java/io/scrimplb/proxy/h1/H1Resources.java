@@ -137,7 +137,7 @@ public final class H1Resources implements Exchange.Connector {
      *
      * @param exchange the request waiting for this connection, or null if there is none
      */
-    public ChannelHandler speaking(Endpoint endpoint, @Nullable Exchange exchange) {
+    public ChannelHandler newEndpointHandler(Endpoint endpoint, @Nullable Exchange exchange) {
         return new H1EndpointConnection(this, endpoint.state(), exchange, true);
     }
 

@@ -17,7 +17,7 @@ final class ResponseFraming {
     private boolean chunked;
     private boolean closeDelimited;
     private boolean persistent;
-    private boolean modern;
+    private boolean atLeastHttp11;
 
     void reset() {
         persistent = false;
@@ -32,23 +32,23 @@ final class ResponseFraming {
      * @param mayPersist false if the connection must close after this response
      */
     void decide(ResponseHead head, RequestFacts request, MessageBody body, boolean mayPersist) {
-        modern = request.modern;
+        atLeastHttp11 = request.atLeastHttp11;
         boolean bodiless = head.bodiless(request.isHead);
         // Send "Transfer-Encoding: chunked" only with a body or in reply to HEAD, which gets the same headers as GET
         // would. Status 204 must never have this header, even for HEAD (RFC 9112, 6.1).
-        chunked = head.lines.chunked && modern && (!bodiless || (request.isHead && head.status != 204));
+        chunked = head.lines.chunked && atLeastHttp11 && (!bodiless || (request.isHead && head.status != 204));
         closeDelimited = false;
         if (bodiless) {
             body.none();
         } else if (head.lines.chunked) {
-            body.chunked(modern, modern && request.wantsTrailers, true);
-            closeDelimited = !modern;
+            body.chunked(atLeastHttp11, atLeastHttp11 && request.wantsTrailers, true);
+            closeDelimited = !atLeastHttp11;
         } else if (head.lines.contentLength != HeaderLines.NO_LENGTH) {
             body.length(head.lines.contentLength);
         } else {
-            body.untilEnd(modern, modern && request.wantsTrailers);
-            chunked = modern;
-            closeDelimited = !modern;
+            body.untilEnd(atLeastHttp11, atLeastHttp11 && request.wantsTrailers);
+            chunked = atLeastHttp11;
+            closeDelimited = !atLeastHttp11;
         }
         body.editTrailers(request.responseEdits());
         persistent = mayPersist && request.keepAlive && !closeDelimited;
@@ -61,7 +61,7 @@ final class ResponseFraming {
      */
     HeadBuffer write(ResponseHead head, ResponseWriter writer, @Nullable HeaderEdits edits) {
         Persistence persistence =
-                !persistent ? Persistence.CLOSE : modern ? Persistence.KEEP : Persistence.KEEP_EXPLICIT;
+                !persistent ? Persistence.CLOSE : atLeastHttp11 ? Persistence.KEEP : Persistence.KEEP_EXPLICIT;
         return writer.write(head, persistence, chunked, edits);
     }
 

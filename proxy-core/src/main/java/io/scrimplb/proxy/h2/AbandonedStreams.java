@@ -17,7 +17,7 @@ public final class AbandonedStreams {
      * Disconnecting within a second of opening a stream, without waiting for the response, is a sign of abuse. Giving
      * up after a longer wait is normal.
      */
-    public static final long PATIENT_NANOS = 1_000_000_000L;
+    public static final long HARMLESS_AGE_NANOS = 1_000_000_000L;
 
     /**
      * The more streams a client abandons, the longer it stays blocked. This cap ends the block at most one minute after

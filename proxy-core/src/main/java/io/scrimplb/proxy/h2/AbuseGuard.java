@@ -30,7 +30,7 @@ final class AbuseGuard {
      * Streams older than this may be cancelled without penalty. An attacker who waits this long is harmless: with 128
      * concurrent streams, it can cancel only 512 per second.
      */
-    static final long PATIENT_NANOS = 250_000_000L;
+    static final long HARMLESS_AGE_NANOS = 250_000_000L;
 
     /** Allowed burst of useless frames. This limits floods such as CVE-2019-9511 to 9518. */
     static final int USELESS_FRAMES = 1000;
@@ -47,13 +47,13 @@ final class AbuseGuard {
      * The peer may send one more control frame for every 128 bytes that we send. That is plenty for the WINDOW_UPDATE
      * frames of a normal download.
      */
-    static final int BYTES_A_FRAME = 128;
+    static final int BYTES_PER_FRAME = 128;
 
     /**
      * Each time we send headers or body data, the peer may answer with four control frames. A typical answer is two
      * WINDOW_UPDATE frames (stream and connection), plus a gRPC PING or a browser's priority frame.
      */
-    static final int FRAMES_A_PART = 4;
+    static final int FRAMES_PER_PART = 4;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
@@ -95,7 +95,7 @@ final class AbuseGuard {
         resetsFilledNanos = nowNanos;
         resets -= 1;
         if (resets < 0) {
-            throw calm("too many streams were reset");
+            throw enhanceYourCalm("too many streams were reset");
         }
     }
 
@@ -107,7 +107,7 @@ final class AbuseGuard {
         framesFilledNanos = nowNanos;
         frames -= count;
         if (frames < 0) {
-            throw calm("too many useless frames");
+            throw enhanceYourCalm("too many useless frames");
         }
     }
 
@@ -122,7 +122,7 @@ final class AbuseGuard {
      * many tiny frames.
      */
     void forwarded() {
-        frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);
+        frames = Math.min(USELESS_FRAMES, frames + FRAMES_PER_PART);
     }
 
     /**
@@ -130,10 +130,10 @@ final class AbuseGuard {
      * WINDOW_UPDATE frames it needs.
      */
     void sent(int bytes) {
-        frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_A_FRAME);
+        frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_PER_FRAME);
     }
 
-    private static Http2Exception calm(String why) {
+    private static Http2Exception enhanceYourCalm(String why) {
         return Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "%s", why);
     }
 }

@@ -425,14 +425,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     /** Sends GOAWAY and any pending output, then closes the connection. */
     private void end(Http2Error code, boolean linger) {
-        H2Codec of = codec();
-        if (of.closed()) {
+        H2Codec codec = codec();
+        if (codec.closed()) {
             return;
         }
         Channel channel = context().channel();
-        of.goAway(of.connection().remote().lastStreamCreated(), code);
-        of.output().flush();
-        of.close();
+        codec.goAway(codec.connection().remote().lastStreamCreated(), code);
+        codec.output().flush();
+        codec.close();
         h2().loop().removeFromSweep(this);
         if (context().isRemoved()) {
             return;
@@ -571,12 +571,12 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
             LingeringClose.reset(context().channel());
             return;
         }
-        H2Codec of = codec();
-        shutdown.complete(of, false, nowNanos);
+        H2Codec codec = codec();
+        shutdown.complete(codec, false, nowNanos);
         boolean active = hasRequests();
         boolean idle = !active && deadlines.idle(nowNanos, allowed);
         if (idle
-                || (!inputFull() && deadlines.slow(of, settingsReceived, nowNanos, allowed))
+                || (!inputFull() && deadlines.slow(codec, settingsReceived, nowNanos, allowed))
                 || (shutdown.isComplete() && !active)) {
             end(Http2Error.NO_ERROR, !idle);
         }

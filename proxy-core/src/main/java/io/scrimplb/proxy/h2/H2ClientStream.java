@@ -260,7 +260,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
      * response has started or the stream is old enough.
      */
     boolean mayBeCancelled() {
-        return stream.isHeadersSent() || now() - begunNanos >= AbuseGuard.PATIENT_NANOS;
+        return stream.isHeadersSent() || now() - begunNanos >= AbuseGuard.HARMLESS_AGE_NANOS;
     }
 
     private void endUnwanted() {
@@ -304,7 +304,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
                 connection.allowPause(pause);
             }
         }
-        long patience = reset ? AbuseGuard.PATIENT_NANOS : AbandonedStreams.PATIENT_NANOS;
+        long patience = reset ? AbuseGuard.HARMLESS_AGE_NANOS : AbandonedStreams.HARMLESS_AGE_NANOS;
         if (!stream.isHeadersSent() && now() - begunNanos < patience) {
             connection.abandoned();
         }

@@ -238,10 +238,10 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         if (!isOpen()) {
             return;
         }
-        H2Codec of = codec();
-        of.sendPending();
-        of.output().flush();
-        if (!of.closed()) {
+        H2Codec current = codec();
+        current.sendPending();
+        current.output().flush();
+        if (!current.closed()) {
             streams().resume();
         }
     }

@@ -189,20 +189,20 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         if (!mayOpen()) {
             return null;
         }
-        H2Codec of = codec();
+        H2Codec codec = codec();
         usedNanos = h2().loop().now();
         if (!silent) {
             silent = true;
             askedNanos = usedNanos;
         }
-        of.guard().forwarded();
-        int id = of.connection().local().incrementAndGetNextStreamId();
+        codec.guard().forwarded();
+        int id = codec.connection().local().incrementAndGetNextStreamId();
         EncodedFields head = h2().requestEncoder().head(request, secure);
         boolean ends =
                 request.done() && request.first().length() == request.headLength() && request.trailers().length == 0;
         ChannelHandlerContext context = context();
-        of.encoder().writeHeaders(context, id, head, 0, ends, context.newPromise());
-        Http2Stream created = of.connection().stream(id);
+        codec.encoder().writeHeaders(context, id, head, 0, ends, context.newPromise());
+        Http2Stream created = codec.connection().stream(id);
         if (created != null) {
             streams().put(created, by);
             closing |= single;
@@ -403,10 +403,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
 
     /** Sends GOAWAY and closes. */
     private void end(Http2Error code) {
-        H2Codec of = codec();
-        if (!of.closed()) {
-            of.goAway(0, code);
-            of.output().flush();
+        H2Codec codec = codec();
+        if (!codec.closed()) {
+            codec.goAway(0, code);
+            codec.output().flush();
         }
         shut();
         context().close();
@@ -423,8 +423,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
             connectFailed(new ConnectTimeoutException("no HTTP/2 SETTINGS from " + endpoint + " in time"));
         }
         streams().each(H2EndpointStream::sweepWindow);
-        H2Codec of = codec();
-        if (of.connection().numActiveStreams() == 0) {
+        H2Codec codec = codec();
+        if (codec.connection().numActiveStreams() == 0) {
             boolean unwanted =
                     endpoint.state().retired() || h2().exchanges().context().draining();
             if (closing || unwanted || isOutdated() || nowNanos - usedNanos > ConnectionPools.MAX_IDLE_NANOS) {

@@ -19,6 +19,18 @@ import org.jspecify.annotations.Nullable;
 
 /** An HTTP/2 stream to an endpoint. It carries one request and its response. */
 final class H2EndpointStream implements EndpointStream, H2Stream {
+    /** How far the response has come. */
+    private enum Response {
+        /** No frame has arrived yet. */
+        AWAITED,
+        /** The stream ended before the endpoint processed the request, which is therefore safe to retry. */
+        REFUSED,
+        /** A frame has arrived, but not the final head. */
+        STARTED,
+        /** The final head has arrived. */
+        BODY
+    }
+
     private final H2EndpointConnection connection;
     private final boolean reused;
     private final MessageBody body = new MessageBody();
@@ -27,9 +39,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     private @Nullable StreamInput input;
     private @Nullable StreamOutput output;
     private boolean reading = true;
-    private boolean headSeen;
-    private boolean anySeen;
-    private boolean untouched;
+    private Response response = Response.AWAITED;
     private boolean grpc;
     private boolean callFailed;
     private boolean closed;
@@ -47,7 +57,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         Http2Stream created = connection.open(request, this);
         if (created == null) {
             // No stream could be opened. Nothing was sent, so the request is safe to retry.
-            untouched = true;
+            response = Response.REFUSED;
             connection.loseLater(this);
             return;
         }
@@ -146,14 +156,14 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     /** Handles an interim response head, the final response head or the trailers. */
     void fields(FieldSection fields, boolean endsStream) {
-        anySeen = true;
+        frameArrived();
         Exchange current = exchange;
         StreamInput in = input;
         if (current == null || in == null) {
             return;
         }
         callFailed = endsStream && Grpc.isServerError(fields);
-        if (headSeen) {
+        if (response == Response.BODY) {
             trailer(current, in, fields, endsStream);
             return;
         }
@@ -168,7 +178,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             current.interimResponse(head);
             return;
         }
-        headSeen = true;
+        response = Response.BODY;
         grpc = Grpc.isCall(fields);
         in.head(fields.length, endsStream);
         in.expect(head.lines.contentLength);
@@ -179,6 +189,12 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         if (endsStream && exchange == current) {
             finish(current, in);
+        }
+    }
+
+    private void frameArrived() {
+        if (!answering()) {
+            response = Response.STARTED;
         }
     }
 
@@ -194,14 +210,15 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     @Override
     public int data(ByteBuf data, int padding, boolean endsStream) {
-        anySeen = true;
+        frameArrived();
         int size = data.readableBytes();
         Exchange current = exchange;
         StreamInput in = input;
         if (current == null || in == null) {
             return size + padding;
         }
-        String fault = headSeen ? in.received(size, padding, endsStream) : "data before the response header";
+        String fault =
+                response == Response.BODY ? in.received(size, padding, endsStream) : "data before the response header";
         if (fault != null) {
             refuse(current, fault);
             return size + padding;
@@ -317,16 +334,22 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         exchange = null;
         Http2Error code = Http2Error.valueOf(errorCode);
-        untouched = code == Http2Error.REFUSED_STREAM && !anySeen;
+        setRefused(code == Http2Error.REFUSED_STREAM);
         // Do not forward misleading codes. NO_ERROR would make the client consider the response complete.
         // REFUSED_STREAM would make it retry, which is wrong if the request has been processed.
-        boolean untrue = code == Http2Error.NO_ERROR || (code == Http2Error.REFUSED_STREAM && anySeen);
-        current.endpointReset(this, code == null || untrue ? Http2Error.INTERNAL_ERROR : code);
+        boolean misleading = code == Http2Error.NO_ERROR || (code == Http2Error.REFUSED_STREAM && answering());
+        current.endpointReset(this, code == null || misleading ? Http2Error.INTERNAL_ERROR : code);
+    }
+
+    private void setRefused(boolean refused) {
+        if (!answering()) {
+            response = refused ? Response.REFUSED : Response.AWAITED;
+        }
     }
 
     /** Tells the exchange that the stream ended before the response was complete. */
-    void lost(boolean notTouched) {
-        untouched = notTouched && !anySeen;
+    void lost(boolean refused) {
+        setRefused(refused);
         Exchange current = exchange;
         exchange = null;
         if (current != null) {
@@ -348,8 +371,8 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         if (in != null) {
             in.closeWindow();
         }
-        Http2Stream of = stream;
-        if (hasEnded() && of != null && !of.isResetSent()) {
+        Http2Stream opened = stream;
+        if (hasEnded() && opened != null && !opened.isResetSent()) {
             connection.codec().guard().served();
         }
         if (exchange == null || !hasEnded()) {
@@ -361,8 +384,8 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     @Override
     public void release(boolean reusable) {
         drop();
-        Http2Stream of = stream;
-        if (of != null && of.state().localSideOpen()) {
+        Http2Stream opened = stream;
+        if (opened != null && opened.state().localSideOpen()) {
             // The endpoint finished its response before we finished sending the request. It does not need the rest, so
             // cancel the stream.
             reset(Http2Error.CANCEL);
@@ -391,9 +414,9 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     }
 
     private void reset(Http2Error code) {
-        Http2Stream of = stream;
-        if (of != null && !closed) {
-            connection.reset(of, code);
+        Http2Stream opened = stream;
+        if (opened != null && !closed) {
+            connection.reset(opened, code);
         }
     }
 
@@ -411,12 +434,12 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     @Override
     public boolean untouched() {
-        return untouched;
+        return response == Response.REFUSED;
     }
 
     @Override
     public boolean answering() {
-        return anySeen;
+        return response == Response.STARTED || response == Response.BODY;
     }
 
     @Override

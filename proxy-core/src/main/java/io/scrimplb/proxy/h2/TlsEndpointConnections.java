@@ -185,7 +185,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
                     ctx.close();
                     return;
                 }
-                ctx.pipeline().addLast(h1.speaking(endpoint, first));
+                ctx.pipeline().addLast(h1.newEndpointHandler(endpoint, first));
             }
             ctx.fireChannelActive();
             if (!ctx.isRemoved()) {

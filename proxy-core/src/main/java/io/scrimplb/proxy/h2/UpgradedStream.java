@@ -143,7 +143,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     }
 
     void sweep(long nowNanos) {
-        account.lasts(nowNanos);
+        account.updateUsage(nowNanos);
         if (nowNanos - activeNanos > idleNanos) {
             cancel(ByteRelay.Ending.IDLE);
         }

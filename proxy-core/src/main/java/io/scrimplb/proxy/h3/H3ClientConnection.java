@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h3;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -95,7 +96,7 @@ final class H3ClientConnection extends SweepableHandler
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Idle timeout that applies while there is no memory for new connections. */
-    private static final long CROWDED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long LOW_MEMORY_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
      * A frame type that clients ignore (RFC 9114, 7.2.8). It is used as a keep-alive because Netty does not expose
@@ -386,7 +387,8 @@ final class H3ClientConnection extends SweepableHandler
         // Close an idle connection when it times out. Also close it if aborted uploads seem to have left much unread
         // data. That data counts against the memory budget for as long as the connection is open.
         if (streams.isEmpty()
-                && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
+                && (nowNanos - idleSinceNanos
+                                > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : LOW_MEMORY_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
             beginShutdown();
         }
@@ -418,7 +420,7 @@ final class H3ClientConnection extends SweepableHandler
 
     private boolean isBacklogged() {
         return streams.stream().anyMatch(H3ClientStream::uploadWaits)
-                && unexplainedBytes() >= QuicSocket.ASSURED_WINDOW_BYTES;
+                && unexplainedBytes() >= QuicSocket.GUARANTEED_WINDOW_BYTES;
     }
 
     /**
@@ -608,6 +610,31 @@ final class H3ClientConnection extends SweepableHandler
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
             ReferenceCountUtil.release(message);
+        }
+    }
+
+    /**
+     * Passes on only the first {@code MAX_BYTES} of an HTTP/3 client's unidirectional stream. This bounds memory use, since
+     * Netty's decoders buffer input without limit after an error.
+     *
+     * <p>Discarding the rest is safe. We need only the stream type and the settings, which come first, because server push
+     * and the QPACK dynamic table are disabled.
+     */
+    private static final class UnidirectionalInput extends ChannelInboundHandlerAdapter {
+        static final int MAX_BYTES = 512;
+
+        private int leftBytes = MAX_BYTES;
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ByteBuf bytes = (ByteBuf) message;
+            int wanted = Math.min(leftBytes, bytes.readableBytes());
+            leftBytes -= wanted;
+            if (wanted == 0) {
+                bytes.release();
+            } else {
+                ctx.fireChannelRead(bytes.writerIndex(bytes.readerIndex() + wanted));
+            }
         }
     }
 }

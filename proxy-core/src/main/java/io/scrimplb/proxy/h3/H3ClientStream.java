@@ -49,7 +49,7 @@ final class H3ClientStream extends MultiplexedStream {
     /** The request head in HTTP/1.1 form, held until it is known whether a body follows. */
     private byte @Nullable [] waitingHead;
 
-    private boolean headCame;
+    private boolean headReceived;
     private boolean likelyBodiless;
 
     private boolean wantsTrailers;
@@ -88,7 +88,7 @@ final class H3ClientStream extends MultiplexedStream {
     }
 
     private void request(FieldSection fields) {
-        headCame = true;
+        headReceived = true;
         if (fields.overflown()) {
             refuse(LocalReply.HEAD_TOO_LARGE);
             return;
@@ -259,7 +259,7 @@ final class H3ClientStream extends MultiplexedStream {
         }
         closed = true;
         connection.streamClosed(this);
-        if (!responded && now() - begunNanos < AbandonedStreams.PATIENT_NANOS) {
+        if (!responded && now() - begunNanos < AbandonedStreams.HARMLESS_AGE_NANOS) {
             connection.abandoned();
         }
         output.close(code);
@@ -344,7 +344,7 @@ final class H3ClientStream extends MultiplexedStream {
                     begin();
                     unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
                     input.data(data.content());
-                } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
+                } else if (frame instanceof Http3HeadersFrame fields && !headReceived) {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
@@ -385,7 +385,7 @@ final class H3ClientStream extends MultiplexedStream {
                 return;
             }
             input.end();
-            if (!headCame) {
+            if (!headReceived) {
                 close(Http3ErrorCode.H3_REQUEST_INCOMPLETE);
                 return;
             }

@@ -44,6 +44,13 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
      */
     private static final byte[] EMPTY_DATA_FRAME = {0, 0};
 
+    private enum State {
+        OPEN,
+        /** The response is complete, but its end has not been passed to QUIC. */
+        ENDED,
+        FIN_WRITTEN
+    }
+
     private final H3ClientConnection connection;
     private final H3ClientStream owner;
     private final QuicStreamChannel stream;
@@ -57,8 +64,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     private ByteBuf sending = Unpooled.EMPTY_BUFFER;
 
     private boolean blocked;
-    private boolean ended;
-    private boolean finWritten;
+    private State state = State.OPEN;
     private boolean closed;
     private long bytesOut;
     private long bytesTaken;
@@ -141,7 +147,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     }
 
     private void frame(Http3RequestStreamFrame frame) {
-        if (closed || ended || !stream.isOpen()) {
+        if (closed || hasEnded() || !stream.isOpen()) {
             ReferenceCountUtil.release(frame);
             return;
         }
@@ -176,15 +182,15 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
 
     /** Ends the response and passes its remaining frames to QUIC. */
     void end() {
-        if (!ended) {
-            ended = true;
+        if (!hasEnded()) {
+            state = State.ENDED;
             send();
         }
     }
 
     /** Passes the pending frames to QUIC, unless the previous write is still in progress. */
     void send() {
-        if (closed || blocked || finWritten || (!ended && !pending.isReadable())) {
+        if (closed || blocked || state == State.FIN_WRITTEN || (!hasEnded() && !pending.isReadable())) {
             return;
         }
         ChannelHandlerContext ctx = Objects.requireNonNull(context);
@@ -194,8 +200,10 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         ByteBuf part = pending;
         int size = part.readableBytes();
         pending = Unpooled.EMPTY_BUFFER;
-        finWritten = ended;
-        ChannelFuture taken = ctx.write(ended ? new DefaultQuicStreamFrame(part, true) : part);
+        if (hasEnded()) {
+            state = State.FIN_WRITTEN;
+        }
+        ChannelFuture taken = ctx.write(hasEnded() ? new DefaultQuicStreamFrame(part, true) : part);
         if (taken.isSuccess()) {
             count(size);
             return;
@@ -236,12 +244,12 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     }
 
     boolean hasEnded() {
-        return ended;
+        return state != State.OPEN;
     }
 
     /** Whether QUIC has taken the whole response. */
     boolean isSent() {
-        return finWritten && !blocked;
+        return state == State.FIN_WRITTEN && !blocked;
     }
 
     long bytesOut() {

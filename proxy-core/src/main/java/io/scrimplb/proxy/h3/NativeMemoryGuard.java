@@ -82,7 +82,7 @@ final class NativeMemoryGuard {
 
     private final LongSupplier resident;
     private final LongSupplier ceiling;
-    private int sinceLook;
+    private int sinceCheck;
 
     /** The largest excess over the ceiling. The C library reuses freed memory, so only a new peak counts as growth. */
     private long peakBytes;
@@ -130,12 +130,12 @@ final class NativeMemoryGuard {
 
     /** Counts a datagram that was passed to quiche, and closes connections if memory has grown too much. */
     void received(int bytes, Supplier<List<? extends Suspect>> connections) {
-        sinceLook += bytes;
-        if (sinceLook < INTERVAL_BYTES) {
+        sinceCheck += bytes;
+        if (sinceCheck < INTERVAL_BYTES) {
             return;
         }
-        long explainable = (long) sinceLook * AMPLIFICATION;
-        sinceLook = 0;
+        long explainable = (long) sinceCheck * AMPLIFICATION;
+        sinceCheck = 0;
         long excess = Math.max(0, resident.getAsLong() - ceiling.getAsLong());
         if (excess <= attributedBytes) {
             attributedBytes = excess;

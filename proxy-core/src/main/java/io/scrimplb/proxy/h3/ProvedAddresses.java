@@ -25,10 +25,6 @@ final class ProvedAddresses {
         }
     }
 
-    boolean contains(InetAddress address) {
-        return proved.contains(address);
-    }
-
     /** Releases all addresses after the connection has closed. */
     void clear() {
         proved.forEach(limit::forget);

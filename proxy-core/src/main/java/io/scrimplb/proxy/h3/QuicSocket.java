@@ -67,7 +67,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
      * streams. We configure double this size, because the QUIC library lets the window shrink by half before refilling
      * it.
      */
-    static final int ASSURED_WINDOW_BYTES = 1024 * 1024;
+    static final int GUARANTEED_WINDOW_BYTES = 1024 * 1024;
 
     /** Maximum size of outgoing datagrams. It fits the minimum IPv6 MTU, which avoids fragmentation (RFC 9000, 14). */
     static final int SENT_DATAGRAM_BYTES = 1_232;
@@ -335,7 +335,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 .maxIdleTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
                 .maxRecvUdpPayloadSize(MAX_DATAGRAM_BYTES)
                 .maxSendUdpPayloadSize(SENT_DATAGRAM_BYTES)
-                .initialMaxData(2 * ASSURED_WINDOW_BYTES)
+                .initialMaxData(2 * GUARANTEED_WINDOW_BYTES)
                 .initialMaxStreamsBidirectional(H2Limits.MAX_STREAMS)
                 .initialMaxStreamDataBidirectionalRemote(H2Limits.STREAM_WINDOW_BYTES)
                 .initialMaxStreamsUnidirectional(UNIDIRECTIONAL_STREAMS)

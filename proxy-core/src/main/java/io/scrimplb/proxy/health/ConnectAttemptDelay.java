@@ -10,13 +10,13 @@ public final class ConnectAttemptDelay {
      * so needed to connect within a continent. The actual wait can be up to 250 ms longer, because the event loop's
      * timer is coarse.
      */
-    static final long LEAST_NANOS = 150_000_000L;
+    static final long MIN_NANOS = 150_000_000L;
 
     /**
      * Maximum delay before another endpoint is tried in parallel. A cap is needed because the delay is based on the
      * average connect time, which soars when packets are lost.
      */
-    static final long MOST_NANOS = 750_000_000L;
+    static final long MAX_NANOS = 750_000_000L;
 
     /** The delay as a multiple of the endpoint's typical connect time. */
     static final int FACTOR = 3;
@@ -36,6 +36,6 @@ public final class ConnectAttemptDelay {
     }
 
     public long nanos() {
-        return Math.min(MOST_NANOS, Math.max(LEAST_NANOS, FACTOR * usualNanos));
+        return Math.min(MAX_NANOS, Math.max(MIN_NANOS, FACTOR * usualNanos));
     }
 }

@@ -16,13 +16,13 @@ public enum EjectionReason {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final String description;
-    private final long firstRestNanos;
-    private final long maxRestNanos;
+    private final long firstBackoffNanos;
+    private final long maxBackoffNanos;
 
-    EjectionReason(String description, long firstRestMillis, long maxRestMillis) {
+    EjectionReason(String description, long firstBackoffMillis, long maxBackoffMillis) {
         this.description = description;
-        this.firstRestNanos = firstRestMillis * NANOS_PER_MILLI;
-        this.maxRestNanos = maxRestMillis * NANOS_PER_MILLI;
+        this.firstBackoffNanos = firstBackoffMillis * NANOS_PER_MILLI;
+        this.maxBackoffNanos = maxBackoffMillis * NANOS_PER_MILLI;
     }
 
     /** Returns a phrase that completes a sentence starting with the endpoint's name. */
@@ -39,12 +39,12 @@ public enum EjectionReason {
     }
 
     /** Returns the delay before the first probe. The delay is short because the application may only be restarting. */
-    long firstRestNanos() {
-        return firstRestNanos;
+    long firstBackoffNanos() {
+        return firstBackoffNanos;
     }
 
     /** Returns the maximum backoff, before jitter. */
-    long maxRestNanos() {
-        return maxRestNanos;
+    long maxBackoffNanos() {
+        return maxBackoffNanos;
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EjectionState {
     /** An endpoint's backoff is reset after the endpoint has stayed healthy for twice the maximum backoff. */
-    static final int RELAPSE_RESTS = 2;
+    static final int BACKOFF_RESET_FACTOR = 2;
 
     /**
      * How long an endpoint that starts refusing connections is assumed to be restarting. During this period, requests
@@ -84,7 +84,7 @@ public final class EjectionState {
     }
 
     /** Returns whether the endpoint is ejected for bad or missing responses, as opposed to connection failures. */
-    boolean isJudged() {
+    boolean isEjectedForResponses() {
         Ejection now = current.get();
         return now != null && !now.reason().unreachable();
     }
@@ -150,10 +150,11 @@ public final class EjectionState {
     }
 
     private Ejection begin(EjectionReason reason, long nowNanos) {
-        boolean relapse = earlierFailures > 0 && nowNanos - returnedNanos < RELAPSE_RESTS * reason.maxRestNanos();
+        boolean relapse =
+                earlierFailures > 0 && nowNanos - returnedNanos < BACKOFF_RESET_FACTOR * reason.maxBackoffNanos();
         int failures = relapse ? earlierFailures + 1 : 1;
-        long rest = Ejection.restNanos(reason, failures, random());
-        return new Ejection(reason, Instant.now(), nowNanos, failures, nowNanos, rest, false);
+        long backoff = Ejection.backoffNanos(reason, failures, random());
+        return new Ejection(reason, Instant.now(), nowNanos, failures, nowNanos, backoff, false);
     }
 
     /**
@@ -169,12 +170,12 @@ public final class EjectionState {
      * Returns whether the caller should now probe this ejected endpoint and report the result. Each time a probe is
      * due, only one caller gets true.
      *
-     * @param hurry whether requests are waiting for the endpoint, which can make the probe due sooner
+     * @param urgent whether requests are waiting for the endpoint, which can make the probe due sooner
      */
-    public boolean beginTrial(long nowNanos, boolean hurry) {
+    public boolean beginTrial(long nowNanos, boolean urgent) {
         Ejection before = current.get();
         return before != null
-                && before.trialIsDue(nowNanos, hurry)
+                && before.trialIsDue(nowNanos, urgent)
                 && current.compareAndSet(before, before.begunTrial(nowNanos));
     }
 
@@ -196,7 +197,7 @@ public final class EjectionState {
             wasConnected = true;
         }
         Ejection before = current.get();
-        return before != null && before.reason().unreachable() && comeBack(before, nowNanos);
+        return before != null && before.reason().unreachable() && restore(before, nowNanos);
     }
 
     /**
@@ -212,7 +213,7 @@ public final class EjectionState {
                     case HANDSHAKE, ERRORS -> false;
                 };
         if (before != null && refuted) {
-            comeBack(before, nowNanos);
+            restore(before, nowNanos);
         }
     }
 
@@ -220,11 +221,11 @@ public final class EjectionState {
     public void trialPassed(long nowNanos) {
         Ejection before = current.get();
         if (before != null) {
-            comeBack(before, nowNanos);
+            restore(before, nowNanos);
         }
     }
 
-    private boolean comeBack(Ejection before, long nowNanos) {
+    private boolean restore(Ejection before, long nowNanos) {
         if (!current.compareAndSet(before, null)) {
             return false;
         }

@@ -19,7 +19,7 @@ public final class EndpointHealth {
     /**
      * Minimum interval between unscheduled health checks. Without a limit, every 503 response could trigger a check.
      */
-    static final long DOUBT_PAUSE_NANOS = 1_000_000_000L;
+    static final long MIN_RECHECK_INTERVAL_NANOS = 1_000_000_000L;
 
     private static final AtomicReferenceFieldUpdater<EndpointHealth, HealthState> STATE =
             AtomicReferenceFieldUpdater.newUpdater(EndpointHealth.class, HealthState.class, "state");
@@ -41,7 +41,7 @@ public final class EndpointHealth {
      */
     private volatile long releasedNanos;
 
-    private volatile long doubtedNanos = System.nanoTime() - DOUBT_PAUSE_NANOS;
+    private volatile long suspectedNanos = System.nanoTime() - MIN_RECHECK_INTERVAL_NANOS;
 
     /** Runs the health checks of one endpoint. Its methods may be called from any thread and must not block. */
     public interface Checker {
@@ -132,7 +132,7 @@ public final class EndpointHealth {
             checks.resume();
         }
         if (before.isReportedReady() && !after.isReportedReady()) {
-            doubt(System.nanoTime());
+            suspect(System.nanoTime());
         }
         if (backInService) {
             checks.restart();
@@ -145,10 +145,10 @@ public final class EndpointHealth {
     }
 
     /** Triggers a health check, if the endpoint has one, because the application appears not to be ready. */
-    public void doubt(long nowNanos) {
+    public void suspect(long nowNanos) {
         Checker runs = checker;
-        if (runs != null && nowNanos - doubtedNanos >= DOUBT_PAUSE_NANOS) {
-            doubtedNanos = nowNanos;
+        if (runs != null && nowNanos - suspectedNanos >= MIN_RECHECK_INTERVAL_NANOS) {
+            suspectedNanos = nowNanos;
             runs.confirm();
         }
     }
@@ -204,7 +204,7 @@ public final class EndpointHealth {
         if (ejection.isUnreachable() && !ejection.isBusy(nowNanos)) {
             return Standing.UNREACHABLE;
         }
-        return standing == Standing.FIT ? Standing.DOUBTED : standing;
+        return standing == Standing.FIT ? Standing.UNCERTAIN : standing;
     }
 
     /**

@@ -30,11 +30,17 @@ public final class HealthCheckState {
      */
     private static final double JITTER = 0.1;
 
+    private enum Status {
+        /** Counts as healthy until the first result. */
+        UNDECIDED,
+        HEALTHY,
+        UNHEALTHY
+    }
+
     private final RandomGenerator random;
     private final boolean local;
-    private boolean healthy = true;
+    private Status status = Status.HEALTHY;
     private boolean passedOnce;
-    private boolean undecided;
 
     /** Number of short-interval checks remaining for a starting application. */
     private int starting;
@@ -57,13 +63,12 @@ public final class HealthCheckState {
     }
 
     public boolean healthy() {
-        return healthy;
+        return status != Status.UNHEALTHY;
     }
 
     /** Discards previous results because the endpoint is new or has changed. */
     public void restart() {
-        undecided = true;
-        healthy = true;
+        status = Status.UNDECIDED;
         contradictions = 0;
         starting = STARTING_CHECKS;
     }
@@ -79,20 +84,19 @@ public final class HealthCheckState {
         boolean passed = outcome == Outcome.ANSWERED;
         passedOnce |= passed;
         starting = Math.max(0, starting - 1);
-        if ((passed == healthy && !undecided) || (local && !passedOnce)) {
+        if ((passed == healthy() && status != Status.UNDECIDED) || (local && !passedOnce)) {
             contradictions = 0;
             return false;
         }
         contradictions++;
         // Normally, several checks must agree before the health status changes. One is enough if the connection was
         // refused or there is no status yet. A timeout is weaker evidence, since the endpoint may only be busy.
-        boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
-        if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
+        boolean certain = outcome == Outcome.REFUSED || (status == Status.UNDECIDED && outcome != Outcome.TIMEOUT);
+        if (!certain && contradictions < (healthy() ? spec.down() : spec.up())) {
             return false;
         }
         starting = passed ? 0 : certain ? STARTING_CHECKS : starting;
-        healthy = passed;
-        undecided = false;
+        status = passed ? Status.HEALTHY : Status.UNHEALTHY;
         contradictions = 0;
         return true;
     }
@@ -101,8 +105,8 @@ public final class HealthCheckState {
      * Records that another load balancer found the endpoint unhealthy. One failed check is then enough to make it
      * unhealthy here too.
      */
-    public void doubt(HealthCheckSpec spec) {
-        if (healthy) {
+    public void suspect(HealthCheckSpec spec) {
+        if (healthy()) {
             contradictions = Math.max(contradictions, spec.down() - 1);
         }
     }
@@ -119,9 +123,9 @@ public final class HealthCheckState {
      */
     public long nextDelayNanos(HealthCheckSpec spec, boolean own) {
         long nanos = spec.interval().toNanos();
-        if (contradictions > 0 || undecided || starting > 0) {
+        if (contradictions > 0 || status == Status.UNDECIDED || starting > 0) {
             nanos = Math.min(nanos, CONFIRM_NANOS);
-        } else if (healthy && !own) {
+        } else if (healthy() && !own) {
             nanos = Math.max(nanos, SPOT_CHECK_NANOS);
         }
         return (long) (nanos * (1 - JITTER + 2 * JITTER * random.nextDouble()));

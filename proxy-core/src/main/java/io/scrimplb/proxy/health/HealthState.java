@@ -118,7 +118,7 @@ public final class HealthState {
         if (has(EndpointFact.UNCHECKED)) {
             return Standing.UNCHECKED;
         }
-        return has(EndpointFact.SUSPECTED) || has(EndpointFact.LEAVING) ? Standing.DOUBTED : Standing.FIT;
+        return has(EndpointFact.SUSPECTED) || has(EndpointFact.LEAVING) ? Standing.UNCERTAIN : Standing.FIT;
     }
 
     // ---- Transitions

@@ -9,13 +9,13 @@ import java.util.List;
  */
 public final class OutlierDetector {
     /** An endpoint is ejected for errors only if at least this fraction of its responses are errors. */
-    static final double LEAST_SHARE = 0.5;
+    static final double MIN_SHARE = 0.5;
 
     /** An endpoint is ejected only if it fails at least four times as often as the other endpoints. */
     static final int TIMES_WORSE = 4;
 
     /** Minimum number of responses from other endpoints needed for a comparison. */
-    static final int LEAST_OTHERS = 5;
+    static final int MIN_OTHERS = 5;
 
     private OutlierDetector() {}
 
@@ -32,15 +32,15 @@ public final class OutlierDetector {
      *
      * @param others the other endpoints that are in use
      */
-    public static boolean isOutlier(Sample one, List<Sample> others, long nowNanos) {
+    public static boolean isOutlier(Sample candidate, List<Sample> others, long nowNanos) {
         long responses = 0;
         long bad = 0;
         for (Sample other : others) {
             responses += other.bad().responses(other.responses(), nowNanos);
             bad += other.bad().all(nowNanos);
         }
-        double share = one.bad().countedShare(one.responses(), nowNanos);
-        return share >= LEAST_SHARE && responses >= LEAST_OTHERS && share * responses >= TIMES_WORSE * (double) bad;
+        double share = candidate.bad().countedShare(candidate.responses(), nowNanos);
+        return share >= MIN_SHARE && responses >= MIN_OTHERS && share * responses >= TIMES_WORSE * (double) bad;
     }
 
     /**
@@ -48,14 +48,17 @@ public final class OutlierDetector {
      * Endpoints that are down for other reasons are left out of the calculation. For example, if nine of ten endpoints
      * are unreachable, the last one counts as 100%.
      *
-     * @param one the endpoint to eject
-     * @param all all endpoints of the upstream, including {@code one}
+     * @param candidate the endpoint to eject
+     * @param all all endpoints of the upstream, including {@code candidate}
      * @param maxPercent the maximum percentage of ejected endpoints, from 0 to 100
      */
-    public static boolean mayEject(EndpointHealth one, List<EndpointHealth> all, int maxPercent) {
-        long aside =
-                1 + all.stream().filter(other -> other.ejection().isJudged()).count();
-        long staying = all.stream().filter(other -> other != one && other.fit()).count();
+    public static boolean mayEject(EndpointHealth candidate, List<EndpointHealth> all, int maxPercent) {
+        long aside = 1
+                + all.stream()
+                        .filter(other -> other.ejection().isEjectedForResponses())
+                        .count();
+        long staying =
+                all.stream().filter(other -> other != candidate && other.fit()).count();
         return aside * 100 <= (aside + staying) * maxPercent;
     }
 }

@@ -17,7 +17,7 @@ public final class StallDetector {
      * A request must have waited at least this long before its endpoint counts as stalled. This keeps most garbage
      * collection pauses from being mistaken for stalls.
      */
-    static final long LEAST_WAIT_NANOS = 100_000_000L;
+    static final long MIN_WAIT_NANOS = 100_000_000L;
 
     /** Minimum wait that counts as a stall, as a multiple of the endpoint's typical response time. */
     static final int USUAL_FACTOR = 4;
@@ -66,7 +66,7 @@ public final class StallDetector {
 
         if (!isStalled()
                 && !isTrusted(nowNanos)
-                && waitedNanos >= Math.max(LEAST_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {
+                && waitedNanos >= Math.max(MIN_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {
             stallAt(nowNanos);
         }
         return beginWatch();

@@ -24,7 +24,7 @@ public enum Standing {
      * <li>It was ejected because of bad responses or a full listen backlog.
      * </ul>
      */
-    DOUBTED,
+    UNCERTAIN,
     FIT;
 
     public boolean isAtLeast(Standing other) {

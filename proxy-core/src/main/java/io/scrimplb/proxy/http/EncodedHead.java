@@ -6,7 +6,7 @@ import java.util.List;
 /** The head of a response that is generated inside the proxy. It is immutable, and can be sent any number of times. */
 public final class EncodedHead {
     private final int status;
-    private final List<HttpHeader> headers;
+
     private final long contentLength;
     private final byte[] bytes;
 
@@ -28,17 +28,13 @@ public final class EncodedHead {
             text.append("\r\nContent-Length: ").append(contentLength);
         }
         this.status = status;
-        this.headers = List.copyOf(headers);
+
         this.contentLength = contentLength;
         this.bytes = text.append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     public int status() {
         return status;
-    }
-
-    public List<HttpHeader> headers() {
-        return headers;
     }
 
     /** Returns the body size in bytes, or -1 if unknown. */

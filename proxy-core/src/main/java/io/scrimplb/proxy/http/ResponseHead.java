@@ -36,7 +36,7 @@ public final class ResponseHead {
      * Whether the head needed repair or used Transfer-Encoding where it is not allowed. It is then uncertain where the
      * response ends, so the connection must not be reused.
      */
-    private boolean doubtful;
+    private boolean ambiguousFraming;
 
     /**
      * Whether the response arrived over HTTP/2, where the end of the stream marks the end of the body. Set after {@link
@@ -54,7 +54,7 @@ public final class ResponseHead {
      */
     @Nullable
     public String parse(byte[] head, int length) {
-        doubtful = false;
+        ambiguousFraming = false;
         String fault = strictly(head, length);
         if (fault == null) {
             return fault;
@@ -65,7 +65,7 @@ public final class ResponseHead {
             // original again, so that faultyLine() shows what the endpoint really sent.
             return strictly(head, length);
         }
-        doubtful = true;
+        ambiguousFraming = true;
         return null;
     }
 
@@ -111,7 +111,7 @@ public final class ResponseHead {
             // HTTP/1.0. Read the body according to Transfer-Encoding. We cannot be sure where the endpoint meant the
             // response to end, so do not reuse the connection (RFC 9112, 6.1 and 6.3).
             lines.contentLength = HeaderLines.NO_LENGTH;
-            doubtful = true;
+            ambiguousFraming = true;
         }
         upgradeLine = -1;
         connectionLogin = false;
@@ -200,7 +200,7 @@ public final class ResponseHead {
             // the connection, because that body may still arrive.
             return false;
         }
-        if (doubtful) {
+        if (ambiguousFraming) {
             return false;
         }
         return minorVersion == 1 ? !lines.close : lines.keepAlive && !lines.close;

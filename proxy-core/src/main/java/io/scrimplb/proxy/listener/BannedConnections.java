@@ -68,7 +68,7 @@ public final class BannedConnections {
             searchPlanned.set(false);
             loops.forEach(loop -> loop.executor().execute(() -> {
                 loop.tick();
-                loop.forEachSweepable(one -> disconnect(one, loop));
+                loop.forEachSweepable(connection -> disconnect(connection, loop));
             }));
         };
         var unused = loops.get(0).executor().schedule(search, SEARCH_DELAY_MILLIS, TimeUnit.MILLISECONDS);

@@ -117,10 +117,10 @@ final class ClientHandshake extends SweepableHandler {
         }
         TlsSession session = new TlsSession(version, protocol == null ? "" : protocol, shown);
         // Use HTTP/2 only if it was negotiated through ALPN. A client without ALPN speaks HTTP/1.1.
-        ChannelHandler speaking = session.protocol().equals(ApplicationProtocolNames.HTTP_2)
+        ChannelHandler protocolHandler = session.protocol().equals(ApplicationProtocolNames.HTTP_2)
                 ? H2ClientConnection.agreed(resources.h2(), listener, session)
                 : new H1ClientConnection(resources.h1(), listener, session);
-        context.pipeline().addLast(speaking);
+        context.pipeline().addLast(protocolHandler);
         context.fireChannelActive();
     }
 

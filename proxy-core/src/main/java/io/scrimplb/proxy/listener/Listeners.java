@@ -352,9 +352,9 @@ public final class Listeners {
     public void close(Collection<String> names) {
         List<Bound> gone = new ArrayList<>();
         for (String name : names) {
-            Bound one = bound.remove(name);
-            if (one != null) {
-                gone.add(one);
+            Bound listener = bound.remove(name);
+            if (listener != null) {
+                gone.add(listener);
             }
         }
         if (!gone.isEmpty()) {
@@ -378,8 +378,8 @@ public final class Listeners {
     /** Closes several listeners together, so that the wait for pending TCP handshakes happens only once. */
     private void retire(List<Bound> gone) {
         boolean waits = false;
-        for (Bound one : gone) {
-            waits |= one.sockets.refuseNew();
+        for (Bound listener : gone) {
+            waits |= listener.sockets.refuseNew();
         }
         if (waits) {
             LockSupport.parkNanos(HANDSHAKE_NANOS);

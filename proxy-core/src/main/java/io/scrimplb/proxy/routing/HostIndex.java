@@ -75,7 +75,7 @@ final class HostIndex {
     }
 
     /** Returns one {@code PathIndex} for each exact name or wildcard that matches the host, most specific first. */
-    List<PathIndex> fitting(byte[] host, int hostOffset, int hostLength) {
+    List<PathIndex> matching(byte[] host, int hostOffset, int hostLength) {
         List<PathIndex> found = new ArrayList<>();
         PathIndex exact = exact(host, hostOffset, hostLength);
         if (exact != null) {

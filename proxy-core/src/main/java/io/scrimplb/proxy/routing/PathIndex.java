@@ -46,6 +46,6 @@ interface PathIndex {
 
     /** @param byPrefix prefixes start with a slash */
     static PathIndex of(Map<String, Route> byPrefix) {
-        return byPrefix.size() <= PathList.MOST ? PathList.of(byPrefix) : new PathTable(byPrefix);
+        return byPrefix.size() <= PathList.MAX_PREFIXES ? PathList.of(byPrefix) : new PathTable(byPrefix);
     }
 }

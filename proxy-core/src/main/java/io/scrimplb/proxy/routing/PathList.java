@@ -14,12 +14,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linked list of path prefixes, searched longest first. Used for hosts with at most {@link #MOST} prefixes, which is
+ * A linked list of path prefixes, searched longest first. Used for hosts with at most {@link #MAX_PREFIXES} prefixes, which is
  * almost every host. A list is more compact than a hash table and causes fewer cache misses.
  */
 final class PathList implements PathIndex {
     /** The maximum number of prefixes in a list. For lists this short, a linear search is as fast as a hash table. */
-    static final int MOST = 8;
+    static final int MAX_PREFIXES = 8;
 
     private static final byte[] ROOT = {};
 

@@ -138,10 +138,10 @@ public final class ProxyContext {
     /**
      * Starts draining, so that each client connection closes once it has nothing in flight.
      *
-     * @param hurry whether idle keep-alive connections are closed immediately
+     * @param closeIdleNow whether idle keep-alive connections are closed immediately
      */
-    public void drain(boolean hurry) {
-        lastRequestNanos = hurry ? 0 : firstRequestNanos;
+    public void drain(boolean closeIdleNow) {
+        lastRequestNanos = closeIdleNow ? 0 : firstRequestNanos;
         draining = true;
     }
 

@@ -214,7 +214,7 @@ public final class RouteTable {
             beginning[i] = Ascii.lower(beginning[i]);
         }
         int reach = 0;
-        for (PathIndex paths : fitting(head.hostBytes(), head.hostOffset(), head.hostLength())) {
+        for (PathIndex paths : matching(head.hostBytes(), head.hostOffset(), head.hostLength())) {
             reach = Math.max(reach, paths.reach(beginning));
             if (paths.rewriteReach() >= path.beginning().length()) {
                 reach = Math.max(reach, paths.rewriteReach());
@@ -226,7 +226,7 @@ public final class RouteTable {
     /** Returns the byte length of the longest prefix that a rewrite can add or remove on the request's host. */
     public int rewriteReach(RequestHead head) {
         int reach = 0;
-        for (PathIndex paths : fitting(head.hostBytes(), head.hostOffset(), head.hostLength())) {
+        for (PathIndex paths : matching(head.hostBytes(), head.hostOffset(), head.hostLength())) {
             reach = Math.max(reach, paths.rewriteReach());
         }
         return reach;
@@ -247,7 +247,7 @@ public final class RouteTable {
             keys.add("*" + name.substring(dot));
         }
         keys.add(ANY_HOST);
-        List<ListedRoute> fitting = new ArrayList<>();
+        List<ListedRoute> matching = new ArrayList<>();
         for (String key : keys) {
             PathIndex paths = paths(key);
             if (paths != null) {
@@ -256,10 +256,10 @@ public final class RouteTable {
                         .sorted(Comparator.comparingInt((ListedRoute entry) ->
                                         -entry.pathPrefix().length())
                                 .thenComparing(ListedRoute::pathPrefix))
-                        .forEach(fitting::add);
+                        .forEach(matching::add);
             }
         }
-        return fitting;
+        return matching;
     }
 
     /**
@@ -293,13 +293,13 @@ public final class RouteTable {
     public boolean needsClientCertificate(String host) {
         byte[] name = host.getBytes(StandardCharsets.US_ASCII);
         return anyRoute(
-                fitting(name, 0, name.length),
+                matching(name, 0, name.length),
                 route -> route.filters() != null && route.filters().needsClientCertificate(host));
     }
 
     /** Returns whether any route reachable for the request's host satisfies the predicate. */
     public boolean anyRoute(RequestHead head, Predicate<Route> test) {
-        return anyRoute(fitting(head.hostBytes(), head.hostOffset(), head.hostLength()), test);
+        return anyRoute(matching(head.hostBytes(), head.hostOffset(), head.hostLength()), test);
     }
 
     private static boolean anyRoute(List<PathIndex> closestFirst, Predicate<Route> test) {
@@ -317,12 +317,12 @@ public final class RouteTable {
         return false;
     }
 
-    private List<PathIndex> fitting(byte[] host, int hostOffset, int hostLength) {
-        List<PathIndex> fitting = hosts.fitting(host, hostOffset, hostLength);
+    private List<PathIndex> matching(byte[] host, int hostOffset, int hostLength) {
+        List<PathIndex> matching = hosts.matching(host, hostOffset, hostLength);
         if (anyHost != null) {
-            fitting.add(anyHost);
+            matching.add(anyHost);
         }
-        return fitting;
+        return matching;
     }
 
     /**

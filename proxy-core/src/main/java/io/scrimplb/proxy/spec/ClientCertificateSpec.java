@@ -36,7 +36,7 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
      * certificate on such connections, so it rejects them all.
      */
     @Override
-    public boolean judgesConnections() {
+    public boolean appliesToConnections() {
         return true;
     }
 

@@ -19,7 +19,7 @@ public sealed interface ClientListSpec extends FilterSpec permits AllowSpec, Den
     }
 
     @Override
-    default boolean judgesConnections() {
+    default boolean appliesToConnections() {
         return true;
     }
 

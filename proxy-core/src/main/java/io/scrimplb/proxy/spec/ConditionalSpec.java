@@ -48,7 +48,7 @@ public record ConditionalSpec(Condition when, List<Condition> unless, FilterSpec
     }
 
     @Override
-    public boolean judgesConnections() {
-        return filter.judgesConnections();
+    public boolean appliesToConnections() {
+        return filter.appliesToConnections();
     }
 }

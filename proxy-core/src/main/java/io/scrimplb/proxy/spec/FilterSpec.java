@@ -31,7 +31,7 @@ public interface FilterSpec {
     }
 
     /** Returns whether the filter also works on connections that are relayed without being parsed, such as raw TCP. */
-    default boolean judgesConnections() {
+    default boolean appliesToConnections() {
         return false;
     }
 

@@ -22,7 +22,7 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
      * substitute for {@code /docs/}. The proxy must check access to the substitute too, which takes three steps:
      *
      * <ol>
-     * <li>The proxy sends a query with this header set to {@link #QUESTION}.
+     * <li>The proxy sends a query with this header set to {@link #QUERY}.
      * <li>The endpoint replies with status 204 and repeats the header for each percent-encoded substitute. If there are
      * none, the value is {@link #NO_SUBSTITUTE}. A child load balancer also lists its own rewritten path.
      * <li>The proxy forwards the real request. The header now lists the permitted substitutes, separated by spaces.
@@ -30,7 +30,7 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
      */
     public static final String FILE_HEADER = "Scrimp-File";
 
-    public static final String QUESTION = "?";
+    public static final String QUERY = "?";
     public static final String NO_SUBSTITUTE = "none";
 
     /**

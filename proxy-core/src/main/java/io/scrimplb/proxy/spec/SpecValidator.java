@@ -37,9 +37,9 @@ public final class SpecValidator {
     /**
      * Returns whether an upstream name is valid and unique.
      *
-     * @param there the names of the preceding upstreams
+     * @param taken the names of the preceding upstreams
      */
-    public static boolean upstreamName(String name, Set<String> there, List<SpecProblem> problems) {
+    public static boolean upstreamName(String name, Set<String> taken, List<SpecProblem> problems) {
         if (name.isEmpty()) {
             problems.add(new SpecProblem(Kind.UPSTREAM, "", "has no name"));
         } else if (name.equals(RESERVED_NAME)) {
@@ -47,7 +47,7 @@ public final class SpecValidator {
                     Kind.UPSTREAM,
                     name,
                     "'none' is reserved for requests without an application; choose another name"));
-        } else if (there.contains(name)) {
+        } else if (taken.contains(name)) {
             problems.add(new SpecProblem(Kind.UPSTREAM, name, "occurs twice; the first one is used"));
         } else {
             return true;

@@ -421,7 +421,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     }
 
     @Override
-    public void lasts(long nowNanos) {
+    public void updateUsage(long nowNanos) {
         attempt.age(nowNanos);
     }
 

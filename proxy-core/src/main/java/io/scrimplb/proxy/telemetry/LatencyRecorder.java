@@ -70,9 +70,9 @@ final class LatencyRecorder {
         int period = (int) RecentPeriod.PERCENTILE.at(nowNanos);
         LatencyDistribution sum = new LatencyDistribution();
         for (int loop = 0; loop < all.length / STRIPE; loop++) {
-            for (int of = period - 1; of <= period; of++) {
-                int row = rowOf(loop, of);
-                if ((int) CELL.getAcquire(all, row) == of) {
+            for (int index = period - 1; index <= period; index++) {
+                int row = rowOf(loop, index);
+                if ((int) CELL.getAcquire(all, row) == index) {
                     for (int bucket = 0; bucket < LatencyDistribution.BUCKETS; bucket++) {
                         sum.add(bucket, (int) CELL.getOpaque(all, row + 1 + bucket));
                     }

@@ -92,9 +92,9 @@ public final class CertificateTable {
             }
             for (String name : certificate.names()) {
                 if (name.startsWith("*.")) {
-                    wildcards.merge(name.substring(2), NONE.with(certificate), (old, one) -> old.with(certificate));
+                    wildcards.merge(name.substring(2), NONE.with(certificate), (old, added) -> old.with(certificate));
                 } else {
-                    exact.merge(name, NONE.with(certificate), (old, one) -> old.with(certificate));
+                    exact.merge(name, NONE.with(certificate), (old, added) -> old.with(certificate));
                 }
             }
         }
@@ -111,8 +111,8 @@ public final class CertificateTable {
         this.tokens = Map.copyOf(tokens);
     }
 
-    private static boolean sharesName(ServerCertificate one, ServerCertificate other) {
-        for (String name : one.names()) {
+    private static boolean sharesName(ServerCertificate certificate, ServerCertificate other) {
+        for (String name : certificate.names()) {
             if (other.names().contains(name)) {
                 return true;
             }

@@ -146,7 +146,9 @@ public final class ClientCertificate {
     }
 
     static int bytes(X509Certificate[] chain) {
-        return Arrays.stream(chain).mapToInt(one -> der(one).length).sum();
+        return Arrays.stream(chain)
+                .mapToInt(certificate -> der(certificate).length)
+                .sum();
     }
 
     private static byte[] der(Certificate certificate) {

@@ -73,14 +73,14 @@ public final class ClientHelloReader {
 
     private State parse(ByteBuf in) {
         int from = in.readerIndex();
-        int there = in.readableBytes();
-        if (there == 0) {
+        int available = in.readableBytes();
+        if (available == 0) {
             return State.INCOMPLETE;
         }
         if (nextRecord == 0 && in.getByte(from) != HANDSHAKE_RECORD) {
             return isText(in.getByte(from)) ? State.CLEAR_TEXT : State.FOREIGN;
         }
-        while (there - nextRecord >= RECORD_HEADER_BYTES) {
+        while (available - nextRecord >= RECORD_HEADER_BYTES) {
             int at = from + nextRecord;
             int length = in.getUnsignedShort(at + 3);
             // Any minor version is accepted: clients send old ones for compatibility (RFC 8446, 5.1).
@@ -90,7 +90,7 @@ public final class ClientHelloReader {
             if (nextRecord + RECORD_HEADER_BYTES + length > MAX_BYTES) {
                 return State.TOO_LARGE;
             }
-            if (there - nextRecord < RECORD_HEADER_BYTES + length) {
+            if (available - nextRecord < RECORD_HEADER_BYTES + length) {
                 return State.INCOMPLETE;
             }
             nextRecord += RECORD_HEADER_BYTES + length;

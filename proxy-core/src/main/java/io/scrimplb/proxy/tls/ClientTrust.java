@@ -67,9 +67,10 @@ public final class ClientTrust {
      * Returns whether a certificate belongs to a CA. X.509 version 1 has no CA flag. Unlike the JDK, we treat such a
      * certificate as a CA only if it is self-issued.
      */
-    private static boolean isAuthority(X509Certificate one) {
-        return one.getBasicConstraints() >= 0
-                || (one.getVersion() < 3 && one.getSubjectX500Principal().equals(one.getIssuerX500Principal()));
+    private static boolean isAuthority(X509Certificate certificate) {
+        return certificate.getBasicConstraints() >= 0
+                || (certificate.getVersion() < 3
+                        && certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal()));
     }
 
     private static boolean isUsual(PublicKey key) {
@@ -94,7 +95,8 @@ public final class ClientTrust {
                             path.toArray(X509Certificate[]::new),
                             chain[0].getPublicKey().getAlgorithm());
             return path.stream()
-                    .mapToLong(one -> one.getNotAfter().toInstant().toEpochMilli())
+                    .mapToLong(
+                            certificate -> certificate.getNotAfter().toInstant().toEpochMilli())
                     .min()
                     .orElseThrow();
         } catch (GeneralSecurityException | RuntimeException refused) {
@@ -129,11 +131,12 @@ public final class ClientTrust {
         throw new CertificateException("a signature is invalid");
     }
 
-    private static X509Certificate issuer(X509Certificate of, List<X509Certificate> path, X509Certificate[] chain)
+    private static X509Certificate issuer(X509Certificate subject, List<X509Certificate> path, X509Certificate[] chain)
             throws CertificateException {
-        for (X509Certificate one : chain) {
-            if (one.getSubjectX500Principal().equals(of.getIssuerX500Principal()) && !path.contains(one)) {
-                return one;
+        for (X509Certificate certificate : chain) {
+            if (certificate.getSubjectX500Principal().equals(subject.getIssuerX500Principal())
+                    && !path.contains(certificate)) {
+                return certificate;
             }
         }
         throw new CertificateException("an issuer is missing");

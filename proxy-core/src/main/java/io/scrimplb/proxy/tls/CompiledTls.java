@@ -172,11 +172,11 @@ public final class CompiledTls {
     public List<ServerCertificate> removed(CompiledTls next) {
         List<ServerCertificate> staying = next.all();
         List<ServerCertificate> gone = new ArrayList<>();
-        for (ServerCertificate one : all()) {
+        for (ServerCertificate certificate : all()) {
             // contains() compares by identity, as intended. If next has a new object for the same certificate, the old
             // object still has to be released.
-            if (!staying.contains(one)) {
-                gone.add(one);
+            if (!staying.contains(certificate)) {
+                gone.add(certificate);
             }
         }
         return gone;

@@ -21,14 +21,19 @@ import org.jspecify.annotations.Nullable;
  * attacker may have truncated the response.
  */
 final class EndpointHandshake extends ChannelInboundHandlerAdapter {
+    private enum State {
+        HANDSHAKING,
+        FAILED,
+        ESTABLISHED
+    }
+
     private final Loop loop;
     private final Duration timeout;
     private final TlsRecordDecoder records;
     private final SslHandler engine;
     private final Consumer<Throwable> failed;
     private @Nullable ScheduledFuture<?> deadline;
-    private boolean over;
-    private boolean secure;
+    private State state = State.HANDSHAKING;
     private boolean closeNotified;
 
     /**
@@ -64,9 +69,8 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
             loop.tick();
             if (!completion.isSuccess()) {
                 fail(ctx, EndpointTlsException.of(completion.cause()));
-            } else if (!over) {
-                over = true;
-                secure = true;
+            } else if (state == State.HANDSHAKING) {
+                state = State.ESTABLISHED;
                 cancel();
                 records.established(engine.engine().getSession().getProtocol());
                 ctx.fireChannelActive();
@@ -80,8 +84,8 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     }
 
     private void fail(ChannelHandlerContext ctx, Throwable cause) {
-        if (!over) {
-            over = true;
+        if (state == State.HANDSHAKING) {
+            state = State.FAILED;
             cancel();
             // Report the cause before closing, because the close event carries no reason.
             failed.accept(cause);
@@ -100,7 +104,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         boolean broken = cause instanceof DecoderException && cause.getCause() instanceof SSLException;
-        if (!secure) {
+        if (state != State.ESTABLISHED) {
             fail(ctx, EndpointTlsException.of(cause));
         } else if (broken) {
             ctx.fireExceptionCaught(cause.getCause());
@@ -112,7 +116,7 @@ final class EndpointHandshake extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        if (!secure) {
+        if (state != State.ESTABLISHED) {
             fail(
                     ctx,
                     EndpointTlsException.of(

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * which setting to change.
  */
 final class EndpointTrust extends X509ExtendedTrustManager {
-    private final X509ExtendedTrustManager judge;
+    private final X509ExtendedTrustManager delegate;
 
-    private EndpointTrust(X509ExtendedTrustManager judge) {
-        this.judge = judge;
+    private EndpointTrust(X509ExtendedTrustManager delegate) {
+        this.delegate = delegate;
     }
 
     /** @param authorities the CAs to trust, or an empty list to use the JDK's trust store */
@@ -52,7 +52,7 @@ final class EndpointTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         try {
-            judge.checkServerTrusted(chain, type, engine);
+            delegate.checkServerTrusted(chain, type, engine);
         } catch (CertificateException e) {
             throw new CertificateException(reason(chain, type, engine), e);
         }
@@ -60,7 +60,7 @@ final class EndpointTrust extends X509ExtendedTrustManager {
 
     private String reason(X509Certificate[] chain, String type, SSLEngine engine) {
         try {
-            judge.checkServerTrusted(chain, type);
+            delegate.checkServerTrusted(chain, type);
         } catch (CertificateException e) {
             Throwable innermost = e;
             while (innermost.getCause() != null) {
@@ -76,33 +76,33 @@ final class EndpointTrust extends X509ExtendedTrustManager {
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type, @Nullable Socket socket)
             throws CertificateException {
-        judge.checkServerTrusted(chain, type, socket);
+        delegate.checkServerTrusted(chain, type, socket);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        judge.checkServerTrusted(chain, type);
+        delegate.checkServerTrusted(chain, type);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        judge.checkClientTrusted(chain, type, engine);
+        delegate.checkClientTrusted(chain, type, engine);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, @Nullable Socket socket)
             throws CertificateException {
-        judge.checkClientTrusted(chain, type, socket);
+        delegate.checkClientTrusted(chain, type, socket);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        judge.checkClientTrusted(chain, type);
+        delegate.checkClientTrusted(chain, type);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return judge.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 
     /** Accepts every certificate. Used for upstreams whose {@code insecure} setting turns verification off. */

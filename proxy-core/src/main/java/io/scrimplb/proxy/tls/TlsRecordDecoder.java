@@ -95,9 +95,9 @@ public final class TlsRecordDecoder extends ChannelInboundHandlerAdapter impleme
     }
 
     private static ByteBuf begin(ChannelHandlerContext ctx, ByteBuf in, int from, int end) {
-        int there = end - from;
-        int capacity = there < HEADER_BYTES ? HEADER_BYTES : HEADER_BYTES + in.getUnsignedShort(from + 3);
-        return ctx.alloc().directBuffer(capacity).writeBytes(in, from, there);
+        int available = end - from;
+        int capacity = available < HEADER_BYTES ? HEADER_BYTES : HEADER_BYTES + in.getUnsignedShort(from + 3);
+        return ctx.alloc().directBuffer(capacity).writeBytes(in, from, available);
     }
 
     /**

@@ -140,7 +140,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         try {
             return DatagramIo.send(to, datagram, null);
         } catch (IOException e) {
-            judge(e);
+            failIfUnreachable(e);
             return false;
         }
     }
@@ -221,7 +221,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
         if (cause instanceof TunnelException) {
             lose();
         } else {
-            judge(cause);
+            failIfUnreachable(cause);
         }
     }
 
@@ -229,7 +229,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
      * Fails the link if the error shows that the endpoint is unreachable. Other errors, such as an oversized datagram,
      * only lose that datagram.
      */
-    private void judge(Throwable cause) {
+    private void failIfUnreachable(Throwable cause) {
         if (cause instanceof ConnectException) {
             fail(cause);
         } else if (ConnectFailures.isRefused(cause)) {

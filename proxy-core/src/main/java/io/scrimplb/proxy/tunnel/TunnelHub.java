@@ -214,7 +214,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     /** Number of backends whose tunnel is open. */
     public int count() {
-        return (int) tunnels.values().stream().filter(one -> one.ready() > 0).count();
+        return (int)
+                tunnels.values().stream().filter(tunnel -> tunnel.ready() > 0).count();
     }
 
     /**

@@ -337,10 +337,10 @@ public final class UdpPort implements DatagramService, Sweepable {
             handedOver = true;
             List<Flow> all = table.inOrder();
             for (int i = all.size() - 1; i >= 0 && saved.size() < MAX_HANDED_OVER; i--) {
-                SavedFlow one = all.get(i).save();
-                if (one != null) {
+                SavedFlow savedFlow = all.get(i).save();
+                if (savedFlow != null) {
                     all.get(i).route.read(false);
-                    saved.add(one);
+                    saved.add(savedFlow);
                 }
             }
         });
@@ -358,10 +358,10 @@ public final class UdpPort implements DatagramService, Sweepable {
             // The saved flows are listed most important first. Adding them in that order makes the important ones look
             // least recently used. Correct this afterwards by marking the flows as used in reverse order.
             List<Flow> resumed = new ArrayList<>();
-            for (SavedFlow one : saved) {
-                Flow flow = resume(one);
+            for (SavedFlow savedFlow : saved) {
+                Flow flow = resume(savedFlow);
                 if (flow != null) {
-                    unused.remove(one.route().descriptor());
+                    unused.remove(savedFlow.route().descriptor());
                     resumed.add(flow);
                 }
             }

@@ -36,7 +36,7 @@ public final class Attempt {
      * A request with three pending connection attempts stops trying endpoints marked unreachable. This keeps a network
      * outage from exhausting the file descriptors.
      */
-    private static final int MAX_HOPELESS = 3;
+    private static final int MAX_PENDING_CONNECTS = 3;
 
     /**
      * Maximum number of connect timeouts that a request tolerates from an overloaded endpoint. With the default
@@ -45,7 +45,7 @@ public final class Attempt {
     private static final int MAX_BUSY_CONNECTS = 20;
 
     /** If an endpoint has been stalled for this long, the proxy checks whether its host is still reachable. */
-    private static final long HOST_DOUBT_NANOS = 1_000_000_000L;
+    private static final long HOST_CHECK_AFTER_NANOS = 1_000_000_000L;
 
     /**
      * The age at which a TCP session, or a response of unknown length, counts as a long-lived stream. Draining does not
@@ -450,12 +450,12 @@ public final class Attempt {
      * Returns whether the current endpoint shows signs of trouble, so that the reachability of its host should be
      * checked.
      */
-    public boolean doubtsHost() {
+    public boolean needsHostCheck() {
         Endpoint endpoint = current;
         return endpoint != null
                 && (!endpoint.fit()
                         || endpoint.state().retired()
-                        || endpoint.state().health().stall().isStalledSince(loop.now() - HOST_DOUBT_NANOS));
+                        || endpoint.state().health().stall().isStalledSince(loop.now() - HOST_CHECK_AFTER_NANOS));
     }
 
     /**
@@ -494,7 +494,7 @@ public final class Attempt {
      */
     public boolean isSlow(Endpoint endpoint, long waitedNanos, int opening) {
         Upstream among = upstream;
-        if (among == null || waitedNanos < endpoint.state().connectPatience().nanos()) {
+        if (among == null || waitedNanos < endpoint.state().connectDelay().nanos()) {
             return false;
         }
         learn(endpoint, Outcome.CONNECT_TIMEOUT);
@@ -504,9 +504,9 @@ public final class Attempt {
         }
         // Connecting is slow, so consider trying a second endpoint in parallel. The cause may be just one lost packet,
         // so an unhealthy endpoint is normally not worth trying.
-        Standing least = opening >= MAX_HOPELESS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
+        Standing least = opening >= MAX_PENDING_CONNECTS ? Standing.UNHEALTHY : Standing.UNREACHABLE;
         Standing best = pick.bestStanding(among.endpoints());
-        return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.DOUBTED) || best == Standing.UNREACHABLE);
+        return best.isAtLeast(least) && (stopped || best.isAtLeast(Standing.UNCERTAIN) || best == Standing.UNREACHABLE);
     }
 
     /** Records a failure reported at the end of the response, as in gRPC trailers. It is treated like status 500. */
@@ -523,7 +523,7 @@ public final class Attempt {
      */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());
-        endpoint.state().connectPatience().connected(tookNanos);
+        endpoint.state().connectDelay().connected(tookNanos);
         if (current != endpoint) {
             begin(endpoint);
         }
@@ -608,11 +608,11 @@ public final class Attempt {
             openEnded = false;
             pick.release(endpoint.state());
             endpoint.state().attemptEnded();
-            Upstream of = upstream;
-            if (wake && of != null && of.isLimited()) {
+            Upstream routed = upstream;
+            if (wake && routed != null && routed.isLimited()) {
                 // Wake one queued request to use the freed slot. With session affinity, wake them all, because the
                 // first in line may be tied to a different endpoint.
-                of.queue().wake(of.balancer().binds() ? Integer.MAX_VALUE : 1);
+                routed.queue().wake(routed.balancer().binds() ? Integer.MAX_VALUE : 1);
             }
             endpoint.state().counters().ended(loop.index(), status, loop.now());
             if (status == 0 && outcome == Outcome.TIMEOUT) {

@@ -69,10 +69,10 @@ public final class EndpointChoice {
             return isBeingChecked(among, pick, found);
         }
         return (among.isLimited() && among.endpoints().stream().anyMatch(pick::awaits))
-                || (!pick.standing(found).isAtLeast(Standing.DOUBTED)
+                || (!pick.standing(found).isAtLeast(Standing.UNCERTAIN)
                         && among.endpoints().stream()
-                                .anyMatch(one -> isHeldFor(among, pick, one)
-                                        || (one.weight() > 0 && isBeingChecked(among, pick, one))));
+                                .anyMatch(endpoint -> isHeldFor(among, pick, endpoint)
+                                        || (endpoint.weight() > 0 && isBeingChecked(among, pick, endpoint))));
     }
 
     /** Returns whether an endpoint that could serve the request is paused or asleep, and is expected to resume. */

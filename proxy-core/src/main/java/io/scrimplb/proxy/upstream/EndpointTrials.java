@@ -79,7 +79,7 @@ public final class EndpointTrials {
             if (status == UNAVAILABLE) {
                 // A 503 may mean that the application has restarted since its last health check and is not ready yet,
                 // so check it now.
-                health.doubt(nowNanos);
+                health.suspect(nowNanos);
             }
             long responses = endpoint.state().counters().responses();
             if (health.errors().add(client, responses, nowNanos)) {
@@ -88,8 +88,8 @@ public final class EndpointTrials {
         }
     }
 
-    private void examine(Case one) {
-        open.add(one);
+    private void examine(Case trialCase) {
+        open.add(trialCase);
         added.run();
     }
 
@@ -154,16 +154,16 @@ public final class EndpointTrials {
         if (ejected.isEmpty()) {
             return;
         }
-        ejected.forEach((state, one) -> {
+        ejected.forEach((state, trialCase) -> {
             if (!state.retired() && state.health().ejection().isEjected()) {
-                action.accept(one.upstream(), one.endpoint());
+                action.accept(trialCase.upstream(), trialCase.endpoint());
                 return;
             }
             ejected.remove(state);
             if (!state.retired() && state.health().ejection().isEjected()) {
                 // Another thread ejected the endpoint again between the first check and the removal. Put it back,
                 // because an ejected endpoint that is missing from this map would never be probed for recovery.
-                ejected.put(state, one);
+                ejected.put(state, trialCase);
             }
         });
     }

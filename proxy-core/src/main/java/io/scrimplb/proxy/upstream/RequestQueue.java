@@ -157,10 +157,10 @@ public final class RequestQueue {
         Share own = shares.get(client);
         int most = own == null ? 1 : own.places + 1;
         long greediest = client;
-        for (Map.Entry<Long, Share> each : shares.entrySet()) {
-            if (each.getValue().places > most) {
-                most = each.getValue().places;
-                greediest = each.getKey();
+        for (Map.Entry<Long, Share> entry : shares.entrySet()) {
+            if (entry.getValue().places > most) {
+                most = entry.getValue().places;
+                greediest = entry.getKey();
             }
         }
         if (greediest == client) {

@@ -227,18 +227,6 @@ public record Upstream(
         return limits().maxInFlight() != Integer.MAX_VALUE;
     }
 
-    /** Returns whether an endpoint is paused or asleep, and no other endpoint is fit. */
-    public boolean isHeld() {
-        boolean held = false;
-        for (Endpoint endpoint : endpoints) {
-            if (endpoint.fit()) {
-                return false;
-            }
-            held |= endpoint.state().health().isHeld();
-        }
-        return held;
-    }
-
     /** Returns whether an attempt to wake one of the application's sleeping endpoints has failed. */
     public boolean hasFailedToStart() {
         for (Endpoint endpoint : endpoints) {

@@ -16,8 +16,13 @@ import io.scrimplb.proxy.routing.ProxyContext;
  * <p>Remove this workaround when all supported versions of Chromium retry on a new connection.
  */
 public final class GoAwayTiming {
-    private boolean identified;
-    private boolean browser = true;
+    private enum Client {
+        UNKNOWN,
+        BROWSER,
+        OTHER
+    }
+
+    private Client client = Client.UNKNOWN;
     private boolean waiting;
     private long sinceNanos;
 
@@ -26,9 +31,9 @@ public final class GoAwayTiming {
      * be a browser.
      */
     public void identify(RequestHead head) {
-        if (!identified) {
-            identified = true;
-            browser = head.values("user-agent").stream().anyMatch(agent -> agent.startsWith("Mozilla/"));
+        if (client == Client.UNKNOWN) {
+            boolean browser = head.values("user-agent").stream().anyMatch(agent -> agent.startsWith("Mozilla/"));
+            client = browser ? Client.BROWSER : Client.OTHER;
         }
     }
 
@@ -41,7 +46,7 @@ public final class GoAwayTiming {
      * @param streams the number of open streams on the connection
      */
     public boolean precedesResponse(int streams) {
-        return browser && streams == 1;
+        return client != Client.OTHER && streams == 1;
     }
 
     /**
@@ -62,6 +67,6 @@ public final class GoAwayTiming {
             waiting = true;
             sinceNanos = nowNanos;
         }
-        return !browser || Math.max(idleNanos, nowNanos - sinceNanos) >= context.lastRequestNanos();
+        return client == Client.OTHER || Math.max(idleNanos, nowNanos - sinceNanos) >= context.lastRequestNanos();
     }
 }

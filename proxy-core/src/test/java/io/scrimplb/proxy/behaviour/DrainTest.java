@@ -116,7 +116,7 @@ class DrainTest {
 
     @Test
     void aRequestThatWasOnItsWayOnAKeptConnectionIsAnsweredUnlessTheProxyIsInAHurry() throws Exception {
-        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         RawClient kept = proxy.client();
         assertThat(kept.get("a.test", "/").status()).isEqualTo(200);
@@ -132,7 +132,7 @@ class DrainTest {
 
     @Test
     void aResponseThatBeganBeforeTheEndMayBeFollowedByOneMoreRequest() throws Exception {
-        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         RawClient kept = proxy.client();
         kept.head("GET /halves HTTP/1.1", "Host: a.test");
@@ -149,7 +149,7 @@ class DrainTest {
 
     @Test
     void aKeptConnectionWithoutAnotherRequestIsClosedAfterAWhile() throws Exception {
-        proxy.drainPatience(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
         RawClient quiet = proxy.client();
         assertThat(quiet.get("a.test", "/").status()).isEqualTo(200);
 
@@ -161,7 +161,7 @@ class DrainTest {
 
     @Test
     void aBrowserIsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
-        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         H2Client kept = proxy.with(H2Client.connect(address));
         assertThat(kept.fetch("a.test", "/", "user-agent: Mozilla/5.0").text()).isEqualTo("done");
@@ -181,7 +181,7 @@ class DrainTest {
 
     @Test
     void anotherClientOfHttp2IsAskedToLeaveBeforeItsNextRequest() throws Exception {
-        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         H2Client kept = proxy.with(H2Client.connect(proxy.web()));
         assertThat(kept.fetch("a.test", "/", "user-agent: Java-http-client/17").text())
                 .isEqualTo("done");
@@ -195,7 +195,7 @@ class DrainTest {
 
     @Test
     void aBrowserIsAskedToLeaveAfterAWhileEvenIfItGetsNoResponse() throws Exception {
-        proxy.drainPatience(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainGracePeriod(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
         H2Client waiting = proxy.with(H2Client.connect(proxy.web()));
         int stream = waiting.get("a.test", "/slow", "user-agent: Mozilla/5.0");
         await().until(() -> endpoint.requests() == 1);
@@ -258,7 +258,7 @@ class DrainTest {
      * @param patience for connections without a request
      */
     private void startBoth(Duration patience) {
-        proxy.drainPatience(patience)
+        proxy.drainGracePeriod(patience)
                 .start(SpecBuilder.webTo(endpoint.address())
                         .https("secure", SpecBuilder.anyPort())
                         .certificates(TestAuthority.SHARED.ec("a.test"))

@@ -331,7 +331,7 @@ class HealthCheckTest {
         proxy.swap(checked(endpoint.address()));
         await().until(() -> endpoint.requests() == 1);
 
-        proxy.server().healthChecks().doubt(one -> one.address().equals(endpoint.address()));
+        proxy.server().healthChecks().suspect(one -> one.address().equals(endpoint.address()));
         awaitUnhealthy(1);
 
         await().until(() -> !changes.isEmpty());

@@ -545,7 +545,7 @@ class ProtectedPathsTest {
     private EndpointSpec withFallback() {
         HttpEndpoint server = proxy.with(HttpEndpoint.start(exchange -> {
             List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
-            if (named.contains(LocalContent.QUESTION)) {
+            if (named.contains(LocalContent.QUERY)) {
                 exchange.raw("HTTP/1.1 204 No Content\r\n" + LocalContent.FILE_HEADER + ": /index.php\r\n\r\n");
             } else {
                 exchange.send(named.contains(LocalContent.NO_SUBSTITUTE) ? 503 : 200, "index");

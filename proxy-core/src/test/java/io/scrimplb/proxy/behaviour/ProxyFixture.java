@@ -63,7 +63,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     private Transport transport = Transport.AUTO;
     private int eventLoops = 1;
     private TlsEngine engine = TlsEngine.AUTO;
-    private Duration drainPatience = ProxyOptions.defaults().drainPatience();
+    private Duration drainGracePeriod = ProxyOptions.defaults().drainGracePeriod();
     private boolean logging;
     private RequestFilter[] filters = {};
     private @Nullable Gateway gateway;
@@ -93,8 +93,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     }
 
     /** Sets how long a connection that has to close waits for a request, for {@link #start}. */
-    ProxyFixture drainPatience(Duration wanted) {
-        drainPatience = wanted;
+    ProxyFixture drainGracePeriod(Duration wanted) {
+        drainGracePeriod = wanted;
         return this;
     }
 
@@ -139,7 +139,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 .withEventLoops(eventLoops)
                 .withTlsEngine(engine)
                 .withFilters(filters)
-                .withDrainPatience(drainPatience);
+                .withDrainGracePeriod(drainGracePeriod);
         server = ProxyEngine.create(logging ? options.withAccessLog(accessLog) : options);
         List<SpecProblem> problems = apply(spec);
         if (tries > 1 && problems.stream().anyMatch(problem -> problem.name().endsWith(Listeners.HTTP3))) {

@@ -636,7 +636,7 @@ final class QuicTest {
 
     @Test
     void aStopAsksTheClientToLeaveWhileItWaitsForAResponse() throws Exception {
-        proxy.drainPatience(NEVER).start(spec());
+        proxy.drainGracePeriod(NEVER).start(spec());
         QuicPeer client = client();
         QuicPeer.Call call = client.get(HOST, "/wait");
         awaitActive(1);

@@ -144,7 +144,7 @@ class TreeProtectionTest {
                 .reduce("", String::concat);
         HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
             List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
-            if (named.equals(List.of(LocalContent.QUESTION))) {
+            if (named.equals(List.of(LocalContent.QUERY))) {
                 exchange.raw("HTTP/1.1 204 No Content\r\n" + lines + "\r\n");
             } else {
                 exchange.send(200, String.join(" ", named));
@@ -185,7 +185,7 @@ class TreeProtectionTest {
     void aChildCannotAnswerAQuestionByAnUpgrade() throws IOException {
         HttpEndpoint child = parent.with(HttpEndpoint.start(exchange -> {
             List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
-            if (named.equals(List.of(LocalContent.QUESTION))) {
+            if (named.equals(List.of(LocalContent.QUERY))) {
                 exchange.raw("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n");
             } else {
                 exchange.send(200, String.join(" ", named));

@@ -48,21 +48,21 @@ final class EndpointStateTest {
 
     @Test
     void anEndpointThatIsFarAwayIsNotPutAsideAgainAndAgain() {
-        long before = state.connectPatience().nanos();
+        long before = state.connectDelay().nanos();
         state.health().ejection().ended(Outcome.CONNECT_TIMEOUT, start);
 
         state.connected(start + 100_000_000);
 
-        assertThat(state.connectPatience().nanos()).isGreaterThan(before + 100_000_000);
+        assertThat(state.connectDelay().nanos()).isGreaterThan(before + 100_000_000);
     }
 
     @Test
     void aRestartDoesNotCountAsDistance() {
-        long before = state.connectPatience().nanos();
+        long before = state.connectDelay().nanos();
         state.health().ejection().ended(Outcome.REFUSED, start);
 
         state.connected(start + 100_000_000);
 
-        assertThat(state.connectPatience().nanos()).isEqualTo(before);
+        assertThat(state.connectDelay().nanos()).isEqualTo(before);
     }
 }

@@ -136,7 +136,7 @@ final class H1UnderTest {
     /** Reads a final response and the interim ones before it, until the connection ends. Writes them for a client. */
     Outcome response(List<byte[]> pieces, Client client) {
         RequestFacts facts = new RequestFacts();
-        facts.modern = client.modern();
+        facts.atLeastHttp11 = client.modern();
         facts.isHead = client.isHead();
         facts.wantsTrailers = client.wantsTrailers();
         facts.keepAlive = true;
@@ -173,7 +173,7 @@ final class H1UnderTest {
                         framing.decide(head, facts, body, true);
                         write(framing.write(head, h1.responseWriter, null), out);
                         inBody = true;
-                    } else if (facts.modern) {
+                    } else if (facts.atLeastHttp11) {
                         write(h1.responseWriter.writeInterim(head), out);
                     }
                 }

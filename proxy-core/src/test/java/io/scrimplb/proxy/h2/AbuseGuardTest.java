@@ -50,7 +50,7 @@ class AbuseGuardTest {
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 2 * AbuseGuard.USELESS_FRAMES; i++) {
                         guard.forwarded();
-                        ping(AbuseGuard.FRAMES_A_PART + 1);
+                        ping(AbuseGuard.FRAMES_PER_PART + 1);
                     }
                 })
                 .hasMessageContaining("useless frames");

@@ -226,7 +226,7 @@ class FramesTest {
     void windowsGivenBackForDataThatWasSentAreNoAbuse() throws Http2Exception {
         AbuseGuard guard = new AbuseGuard(0);
         for (int i = 0; i < 100_000; i++) {
-            guard.sent(2 * AbuseGuard.BYTES_A_FRAME);
+            guard.sent(2 * AbuseGuard.BYTES_PER_FRAME);
             guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
             guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
         }

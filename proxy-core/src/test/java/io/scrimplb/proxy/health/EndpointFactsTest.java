@@ -66,7 +66,7 @@ final class EndpointFactsTest {
         long now = System.nanoTime();
 
         health.report(new HealthState.Reported(false, false, false, Hold.NONE));
-        health.doubt(now + EndpointHealth.DOUBT_PAUSE_NANOS - 1);
+        health.suspect(now + EndpointHealth.MIN_RECHECK_INTERVAL_NANOS - 1);
         assertThat(checks).hasValue(1);
         assertThat(health.liveness(now)).isEqualTo(Liveness.RUNNING);
 
@@ -116,7 +116,7 @@ final class EndpointFactsTest {
     void theWorstFactDeterminesTheStandingButOnlyFailuresEndTheLiveness() {
         assertState(Standing.FIT, Liveness.RUNNING);
         health.configure(HealthInputs.member(true, false));
-        assertState(Standing.DOUBTED, Liveness.RUNNING);
+        assertState(Standing.UNCERTAIN, Liveness.RUNNING);
         health.requireCheck();
         assertState(Standing.UNCHECKED, Liveness.RUNNING);
         health.configure(HealthInputs.member(true, true));

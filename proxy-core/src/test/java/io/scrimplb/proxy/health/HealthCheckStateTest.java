@@ -49,14 +49,14 @@ final class HealthCheckStateTest {
 
     @Test
     void oneFailureIsEnoughToAgreeWithAnother() {
-        series.doubt(SPEC);
+        series.suspect(SPEC);
 
         assertThat(add(false)).isTrue();
     }
 
     @Test
     void oneSuccessEndsADoubt() {
-        series.doubt(SPEC);
+        series.suspect(SPEC);
         add(true);
 
         assertThat(add(false)).isFalse();

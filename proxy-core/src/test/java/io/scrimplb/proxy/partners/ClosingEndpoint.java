@@ -33,10 +33,6 @@ public final class ClosingEndpoint implements AutoCloseable {
         return accepting.address();
     }
 
-    public int connections() {
-        return accepting.accepted();
-    }
-
     /** Targets of all complete requests, with or without a response. */
     public List<String> targets() {
         return List.copyOf(targets);

@@ -247,12 +247,6 @@ public final class H2EndpointExchange {
         connection.socket().shutdownOutput();
     }
 
-    /** Resets the connection. */
-    public void resetConnection() throws IOException {
-        connection.socket().setSoLinger(true, 0);
-        connection.socket().close();
-    }
-
     // ---- Called by the connection, on its thread
 
     void data(H2Frame frame) {

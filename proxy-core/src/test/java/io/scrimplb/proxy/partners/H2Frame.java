@@ -26,8 +26,6 @@ public record H2Frame(int type, int flags, int stream, byte[] payload) {
     public static final int PROTOCOL_ERROR = 1;
     public static final int INTERNAL_ERROR = 2;
     public static final int FLOW_CONTROL_ERROR = 3;
-    public static final int STREAM_CLOSED = 5;
-    public static final int FRAME_SIZE_ERROR = 6;
     public static final int REFUSED_STREAM = 7;
     public static final int CANCEL = 8;
     public static final int COMPRESSION_ERROR = 9;
@@ -35,8 +33,6 @@ public record H2Frame(int type, int flags, int stream, byte[] payload) {
 
     public static final int MAX_CONCURRENT_STREAMS = 3;
     public static final int INITIAL_WINDOW_SIZE = 4;
-    public static final int MAX_FRAME_SIZE = 5;
-    public static final int HEADER_TABLE_SIZE = 1;
 
     public static H2Frame of(int type, int flags, int stream, byte... payload) {
         return new H2Frame(type, flags, stream, payload);

@@ -80,10 +80,6 @@ public final class ProxyHeaderEndpoint implements AutoCloseable {
         return accepting.address();
     }
 
-    public int connections() {
-        return accepting.accepted();
-    }
-
     public int open() {
         return accepting.open();
     }

@@ -19,7 +19,7 @@ public final class ReceivedBody extends InputStream {
     private final WireReader reader;
     private final Framing framing;
     private final List<String> trailers = new ArrayList<>();
-    private final List<String> chunkLines = new ArrayList<>();
+
     private long remaining;
     private boolean ended;
 
@@ -61,11 +61,6 @@ public final class ReceivedBody extends InputStream {
         return List.copyOf(trailers);
     }
 
-    /** The size line of each chunk, with extensions, unchanged. */
-    public List<String> chunkLines() {
-        return List.copyOf(chunkLines);
-    }
-
     @Override
     public int read() throws IOException {
         byte[] one = new byte[1];
@@ -105,7 +100,7 @@ public final class ReceivedBody extends InputStream {
 
     private void nextChunk() throws IOException {
         String line = reader.line();
-        chunkLines.add(line);
+
         int extension = line.indexOf(';');
         remaining = Long.parseLong(extension < 0 ? line : line.substring(0, extension), 16);
         if (remaining > 0) {

@@ -69,10 +69,6 @@ public final class RecordingEndpoint implements AutoCloseable {
         return accepting.address();
     }
 
-    public int connections() {
-        return accepting.accepted();
-    }
-
     public int open() {
         return accepting.open();
     }

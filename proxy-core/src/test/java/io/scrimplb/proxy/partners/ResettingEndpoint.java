@@ -22,11 +22,6 @@ public final class ResettingEndpoint implements AutoCloseable {
         return new ResettingEndpoint("");
     }
 
-    /** Sends the start of a response first. Because of the reset, the receiver may see only a part of it or nothing. */
-    public static ResettingEndpoint after(String responseStart) {
-        return new ResettingEndpoint(responseStart);
-    }
-
     public InetSocketAddress address() {
         return accepting.address();
     }

@@ -31,10 +31,6 @@ public final class StallingEndpoint implements AutoCloseable {
         return requests.get();
     }
 
-    public int open() {
-        return accepting.open();
-    }
-
     @Override
     public void close() throws IOException {
         accepting.close();

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.soak;
 
-import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /** Bodies are sections of one array of noise. Nothing has to be generated or stored for them, and a misplaced byte shows. */
@@ -21,12 +20,5 @@ final class SoakBytes {
 
     static byte[] noise() {
         return NOISE;
-    }
-
-    /** Whether {@code bytes[from, to)} equals the noise at a position. */
-    static boolean match(byte[] bytes, int from, int to, int position) {
-        return position >= 0
-                && position + to - from <= NOISE.length
-                && Arrays.equals(bytes, from, to, NOISE, position, position + to - from);
     }
 }

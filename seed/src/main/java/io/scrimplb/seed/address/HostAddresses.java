@@ -146,9 +146,9 @@ public final class HostAddresses {
         Map<String, List<InetAddress>> byInterface = new LinkedHashMap<>();
         Set<String> deprecated = deprecatedIpv6();
         try {
-            for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-                if (isUp(each)) {
-                    byInterface.put(each.getName(), addressesOf(each, deprecated));
+            for (NetworkInterface device : Collections.list(NetworkInterface.getNetworkInterfaces())) {
+                if (isUp(device)) {
+                    byInterface.put(device.getName(), addressesOf(device, deprecated));
                 }
             }
         } catch (SocketException e) {

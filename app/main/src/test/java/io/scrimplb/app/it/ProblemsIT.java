@@ -482,7 +482,7 @@ class ProblemsIT {
                 rig.scrimp("invite", name, "-c", directory.resolve("one.json").toString())
                         .start());
         String invitation = Stream.of(printed.split("\\s+"))
-                .filter(Invitation::isMeant)
+                .filter(Invitation::hasPrefix)
                 .findFirst()
                 .orElseThrow();
         ObjectNode config = site.member(0).put("admin-address", "off").put("invitation", invitation);

@@ -205,7 +205,7 @@ public final class Loop {
     }
 
     /** Registers an object for this loop's periodic check of timeouts and memory (the "sweep"). */
-    public void addToSweep(Sweepable one) {
+    public void addToSweep(Sweepable sweepable) {
         if (!sweeping) {
             planSweep();
             sweeping = true;
@@ -214,13 +214,13 @@ public final class Loop {
         if (sweptCount == swept.length) {
             swept = Arrays.copyOf(swept, sweptCount * 2);
         }
-        one.sweepIndex(sweptCount);
-        swept[sweptCount++] = one;
+        sweepable.sweepIndex(sweptCount);
+        swept[sweptCount++] = sweepable;
     }
 
     /** Unregisters an object from the periodic check of timeouts and memory. Does nothing if it is not registered. */
-    public void removeFromSweep(Sweepable one) {
-        int at = one.sweepIndex();
+    public void removeFromSweep(Sweepable sweepable) {
+        int at = sweepable.sweepIndex();
         if (at < 0) {
             return;
         }
@@ -228,8 +228,8 @@ public final class Loop {
         swept[at] = last;
         last.sweepIndex(at);
         swept[sweptCount] = null;
-        one.sweepIndex(Sweepable.NOT_SWEPT);
-        memory.forget(one);
+        sweepable.sweepIndex(Sweepable.NOT_SWEPT);
+        memory.forget(sweepable);
     }
 
     /**
@@ -247,9 +247,9 @@ public final class Loop {
     }
 
     /** Calls {@code action} on an object and logs any exception. */
-    void guarded(Sweepable one, Consumer<Sweepable> action) {
+    void guarded(Sweepable sweepable, Consumer<Sweepable> action) {
         try {
-            action.accept(one);
+            action.accept(sweepable);
         } catch (RuntimeException e) {
             // Report the failure and carry on, so that the remaining objects are still visited.
             unexpectedFailure(e);
@@ -309,7 +309,7 @@ public final class Loop {
     private void sweep() {
         try {
             long now = tick();
-            forEachSweepable(one -> one.sweep(now));
+            forEachSweepable(sweepable -> sweepable.sweep(now));
             memory.audit(now);
         } catch (RuntimeException e) {
             unexpectedFailure(e);

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     /** Maximum buffer size. Large reads are more efficient, but the buffer should fit in the CPU's L2 cache. */
-    private static final int MOST_BYTES = 64 * 1024;
+    private static final int MAX_BYTES = 64 * 1024;
 
     /** Minimum buffer size, which is roughly one TLS record. */
-    private static final int LEAST_BYTES = 16 * 1024;
+    private static final int MIN_BYTES = 16 * 1024;
 
     /**
      * The assumed number of slow clients. The read size is chosen so that one buffer per slow client fits in direct
@@ -50,7 +50,7 @@ public final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator 
      * @param memory the process's direct memory limit in bytes
      */
     static int size(long memory) {
-        return (int) Math.max(LEAST_BYTES, Math.min(MOST_BYTES, memory / SLOW_READERS));
+        return (int) Math.max(MIN_BYTES, Math.min(MAX_BYTES, memory / SLOW_READERS));
     }
 
     /**
@@ -61,7 +61,7 @@ public final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator 
      * @param used the bytes that buffers currently occupy
      */
     static int currentSize(long memory, long used) {
-        return used < memory / TightAllocator.LARGE_READS_PART ? MOST_BYTES : size(memory);
+        return used < memory / TightAllocator.LARGE_READS_PART ? MAX_BYTES : size(memory);
     }
 
     @Override

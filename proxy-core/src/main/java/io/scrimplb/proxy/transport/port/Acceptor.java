@@ -33,7 +33,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
      * Maximum number of attempts to empty the backlog before closing the socket. Without a limit, a steady stream of
      * new connections would keep the socket open forever.
      */
-    private static final int MOST_LOOKS = 100;
+    private static final int MAX_DRAIN_ATTEMPTS = 100;
 
     /** How long to stop accepting connections after an accept call has failed. */
     private static final long FAILURE_PAUSE_MILLIS = 1_000;
@@ -141,7 +141,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
         socket.eventLoop()
                 .schedule(
                         () -> {
-                            if (accepted == before || polls == MOST_LOOKS) {
+                            if (accepted == before || polls == MAX_DRAIN_ATTEMPTS) {
                                 socket.close();
                             } else {
                                 poll(socket, polls + 1);

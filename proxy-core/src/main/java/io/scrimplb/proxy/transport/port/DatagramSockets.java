@@ -126,8 +126,8 @@ public final class DatagramSockets implements BoundPort {
             opened.add(port.open(port.add(local.isAnyLocalAddress() ? address.getAddress() : local, channel), null));
         }
         try {
-            for (ChannelFuture one : opened) {
-                ListeningSockets.await(one);
+            for (ChannelFuture future : opened) {
+                ListeningSockets.await(future);
             }
         } catch (IOException e) {
             port.closeSockets();

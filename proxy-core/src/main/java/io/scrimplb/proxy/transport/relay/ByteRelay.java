@@ -54,7 +54,7 @@ public final class ByteRelay implements Sweepable {
         void ended(Ending ending);
 
         /** Called periodically while the relay is open. */
-        default void lasts(long nowNanos) {}
+        default void updateUsage(long nowNanos) {}
 
         /** Returns whether a trusted proxy opened this session on behalf of one of the given clients. */
         default boolean isForwardedFor(Predicate<InetAddress> clients) {
@@ -209,7 +209,7 @@ public final class ByteRelay implements Sweepable {
             watch.restart(nowNanos);
         }
         if (!ended()) {
-            events.lasts(nowNanos);
+            events.updateUsage(nowNanos);
             clientSide.sweep();
             endpointSide.sweep();
             // A half-closed connection gets a shorter idle timeout, because the peer could vanish unnoticed. This is

@@ -24,7 +24,7 @@ public record SplicedBody(int sent, ByteBuf rest) {
     /**
      * The minimum remaining body size for splicing. For less data, copying is cheaper than opening and closing a pipe.
      */
-    private static final int LEAST_BYTES = 128 * 1024;
+    private static final int MIN_BYTES = 128 * 1024;
 
     /** Maximum number of bytes spliced per call, so that other connections are not starved. */
     private static final int TURN_BYTES = 512 * 1024;
@@ -48,7 +48,7 @@ public record SplicedBody(int sent, ByteBuf rest) {
      * which suggests that more data is waiting, and enough of the body must remain.
      */
     public static boolean pays(int readBytes, long remainingBytes) {
-        return readBytes >= ReceiveBuffer.BYTES && remainingBytes >= LEAST_BYTES;
+        return readBytes >= ReceiveBuffer.BYTES && remainingBytes >= MIN_BYTES;
     }
 
     /**

@@ -20,13 +20,13 @@ public final class KernelPipes {
      * The maximum number of pipes. By default, Linux allows each user 1024 full-size pipes (fs.pipe-user-pages-soft),
      * and makes further pipes too small to be useful. This process uses at most half of that allowance.
      */
-    private static final int MOST = 512;
+    private static final int MAX_PIPES = 512;
 
     /**
      * One pipe is allowed per 16 file descriptors. A pipe uses two, so pipes take at most an eighth of the process's
      * limit.
      */
-    private static final int DESCRIPTORS_A_PIPE = 16;
+    private static final int DESCRIPTORS_PER_PIPE = 16;
 
     private static final Logger log = LoggerFactory.getLogger(KernelPipes.class);
 
@@ -40,7 +40,7 @@ public final class KernelPipes {
 
     /** Derives the limit from the number of files that this process may open. */
     static KernelPipes forThisProcess() {
-        return new KernelPipes((int) Math.min(MOST, FileLimit.OPEN_FILES / DESCRIPTORS_A_PIPE));
+        return new KernelPipes((int) Math.min(MAX_PIPES, FileLimit.OPEN_FILES / DESCRIPTORS_PER_PIPE));
     }
 
     /** Number of open pipes. */

@@ -136,7 +136,7 @@ final class PatchedEpoll implements IoHandler {
         /** The next element of the {@link #waiting} list. */
         private @Nullable Registration following;
 
-        private long bornIn;
+        private long createdInPhase;
 
         @SuppressWarnings("NullAway.Init") // Registered before anybody sees it.
         Registration(EpollIoHandle channel) {
@@ -144,7 +144,7 @@ final class PatchedEpoll implements IoHandler {
         }
 
         void renew() throws Exception {
-            bornIn = phase;
+            createdInPhase = phase;
             current = epoll.register(this);
         }
 
@@ -204,7 +204,7 @@ final class PatchedEpoll implements IoHandler {
 
         @Override
         public void handle(IoRegistration registration, IoEvent event) {
-            if (bornIn != phase
+            if (createdInPhase != phase
                     && (newChannels < MAX_NEW_CHANNELS
                             || ((EpollIoEvent) event).ops().equals(EpollIoOps.EPOLLOUT))) {
                 channel.handle(this, event);

@@ -69,15 +69,15 @@ public final class CertificateChains {
     record Ordered(List<X509Certificate> certificates, boolean rearranged) {}
 
     /** Builds the chain for a key from the given certificates. Returns empty if no certificate matches the key. */
-    static Optional<Ordered> ordered(List<X509Certificate> there, PrivateKey key) {
-        return there.stream()
+    static Optional<Ordered> ordered(List<X509Certificate> available, PrivateKey key) {
+        return available.stream()
                 .filter(candidate -> PrivateKeys.belongTogether(key, candidate.getPublicKey()))
                 .findFirst()
-                .map(leaf -> ordered(there, leaf));
+                .map(leaf -> ordered(available, leaf));
     }
 
-    private static Ordered ordered(List<X509Certificate> there, X509Certificate leaf) {
-        List<X509Certificate> rest = new ArrayList<>(there);
+    private static Ordered ordered(List<X509Certificate> available, X509Certificate leaf) {
+        List<X509Certificate> rest = new ArrayList<>(available);
         rest.remove(leaf);
         List<X509Certificate> chain = new ArrayList<>(List.of(leaf));
         X509Certificate last = leaf;
@@ -90,14 +90,14 @@ public final class CertificateChains {
             chain.add(issuer);
             last = issuer;
         }
-        return new Ordered(List.copyOf(chain), !chain.equals(there));
+        return new Ordered(List.copyOf(chain), !chain.equals(available));
     }
 
-    private static @Nullable X509Certificate issuer(X509Certificate of, List<X509Certificate> candidates) {
+    private static @Nullable X509Certificate issuer(X509Certificate subject, List<X509Certificate> candidates) {
         for (X509Certificate candidate : candidates) {
-            if (candidate.getSubjectX500Principal().equals(of.getIssuerX500Principal())) {
+            if (candidate.getSubjectX500Principal().equals(subject.getIssuerX500Principal())) {
                 try {
-                    of.verify(candidate.getPublicKey());
+                    subject.verify(candidate.getPublicKey());
                     return candidate;
                 } catch (GeneralSecurityException another) {
                     // This candidate has the issuer's name but not its key. Keep looking, because a CA can have several

@@ -103,7 +103,7 @@ public record Overrides(
                     "takes an address or an invitation, not a token or a secret; to get an invitation, run 'scrimp"
                             + " invite' on a load balancer");
         }
-        return Invitation.isMeant(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
+        return Invitation.hasPrefix(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
     }
 
     /**
@@ -134,10 +134,10 @@ public record Overrides(
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         adminAddress.ifPresent(address -> values.put(ScrimpSchema.ADMIN_ADDRESS.name(), Scalar.of(ADMIN, address)));
         join.stream()
-                .filter(Invitation::isMeant)
+                .filter(Invitation::hasPrefix)
                 .forEach(text -> values.put(ScrimpSchema.INVITATION.name(), Scalar.of(JOIN, text)));
         List<String> hosts =
-                join.stream().filter(text -> !Invitation.isMeant(text)).toList();
+                join.stream().filter(text -> !Invitation.hasPrefix(text)).toList();
         if (!hosts.isEmpty()) {
             below = below.without(ScrimpSchema.PROVIDER_CONFIG.name());
             Sequence addresses = Sequence.ofCommaSeparated(String.join(",", hosts), JOIN);

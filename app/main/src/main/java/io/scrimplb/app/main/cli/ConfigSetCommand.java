@@ -76,7 +76,7 @@ record ConfigSetCommand(CommandContext context) {
         if (flags.equals(Overrides.NONE)) {
             throw new CommandFailure(ExitCode.USAGE, "there is nothing to save; give a flag such as --acme EMAIL");
         }
-        if (flags.join().stream().anyMatch(Invitation::isMeant)) {
+        if (flags.join().stream().anyMatch(Invitation::hasPrefix)) {
             throw new CommandFailure(
                     ExitCode.USAGE,
                     "an invitation works only once, so it is not saved; pass it to 'scrimp lb' or 'scrimp"

@@ -159,7 +159,7 @@ public record AuthSpec(
      * rejected.
      */
     @Override
-    public boolean judgesConnections() {
+    public boolean appliesToConnections() {
         return true;
     }
 

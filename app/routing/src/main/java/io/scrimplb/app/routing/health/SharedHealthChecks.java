@@ -78,7 +78,7 @@ public final class SharedHealthChecks implements Feature {
     private void received(Member from, String name) {
         // Recheck the endpoint that the peer reported as unhealthy. The cheap endsWith() test avoids calling describe()
         // for most endpoints, which matters because one failed host can cause many reports.
-        checks.doubt(endpoint ->
+        checks.suspect(endpoint ->
                 name.endsWith(endpoint.upstream()) && describe(endpoint).equals(name));
     }
 

@@ -118,7 +118,7 @@ final class Upstreams {
             // proxy closes the connections instead of serving a domain without it.
             policy.claims().defaults().settings().filters().stream()
                     .filter(common ->
-                            !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
+                            !common.appliesToConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
                     .forEach(filters::remove);
             maintenance
                     .filter(spec -> !spec.allowed().isEmpty())

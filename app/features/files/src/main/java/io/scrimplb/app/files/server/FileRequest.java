@@ -151,7 +151,7 @@ final class FileRequest {
      */
     private Optional<Response> checkSubstitute(String substitute) {
         String checked = request.header(LocalContent.FILE_HEADER).orElse(null);
-        if (LocalContent.QUESTION.equals(checked)) {
+        if (LocalContent.QUERY.equals(checked)) {
             List<HttpHeader> headers = List.of(
                     new HttpHeader(LocalContent.FILE_HEADER, substitute), new HttpHeader("Cache-Control", "no-store"));
             return Optional.of(Response.withoutBody(Response.head(204, headers, -1)));

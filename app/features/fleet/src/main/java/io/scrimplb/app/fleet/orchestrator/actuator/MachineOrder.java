@@ -39,7 +39,7 @@ public record MachineOrder(String name, long term, List<String> seeds, Optional<
         variables.put("HOSTNAME", name);
         variables.put("JOIN", seeds.stream().map(seed -> "--join " + seed).collect(Collectors.joining(" ")));
         credential.ifPresent(
-                text -> variables.put(Invitation.isMeant(text) ? "SCRIMP_INVITATION" : "SCRIMP_JOIN_TOKEN", text));
+                text -> variables.put(Invitation.hasPrefix(text) ? "SCRIMP_INVITATION" : "SCRIMP_JOIN_TOKEN", text));
         return variables;
     }
 
