@@ -92,8 +92,8 @@ def _start(peer: Scrimp, site: Site, ports: dict[str, int], provider: oidc.Provi
     command, additions = peer.command(site)
     file = Path(command[-1])
     configuration = json.loads(file.read_text())
-    configuration["load-balancer-config"]["logins"] = [provider.login(HOST)]
-    backends = configuration["load-balancer-config"]["static-backends"]
+    configuration["logins"] = [provider.login(HOST)]
+    backends = configuration["static-backends"]
     for number, kind in enumerate(KINDS):
         own = {"name": f"auth{number}", "listen-port": ports[kind.name], "filters": [{"auth": kind.auth}]}
         backends.append(backends[0] | own)

@@ -94,13 +94,11 @@ def scrimp(java: str, jar: Path, site: Deployment) -> list[str]:
         "provider": "dummy",
         "resolver": "dummy",
         "admin-address": "127.0.0.1:0",
-        "load-balancer-config": {
-            "static-backends": [backend],
-            "tls-chain-location": str(site.certificate.chain),
-            "tls-key-location": str(site.certificate.key),
-            "https-redirect-port": "off",
-            "state-dir": str(site.directory / "state"),
-        },
+        "static-backends": [backend],
+        "tls-chain-location": str(site.certificate.chain),
+        "tls-key-location": str(site.certificate.key),
+        "https-redirect-port": "off",
+        "state-dir": str(site.directory / "state"),
     }
     configuration = site.directory / "scrimp.json"
     configuration.write_text(json.dumps(settings, indent=2))

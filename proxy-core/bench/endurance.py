@@ -215,9 +215,9 @@ class _Site:
         crm = {"port": green, "filters": [{"auth": {"login": "sso"}}]}
         remote = applications(shop={"port": self._shop_port}, crm=crm) | {"tunnel": "on"}
         common = {"bind-address": "127.0.0.1", "admin-address": "127.0.0.1:0", "cluster-secret": str(uuid.uuid4())}
-        balancer = {"port": cluster, "load-balancer-config": settings, "backend-config": local}
+        balancer = {"port": cluster, **settings, **local}
         (directory / "lb.json").write_text(json.dumps(common | balancer))
-        (directory / "backend.json").write_text(json.dumps(common | {"port": 0, "backend-config": remote}))
+        (directory / "backend.json").write_text(json.dumps(common | {"port": 0, **remote}))
         self.balancer, self.backend = self._start("lb"), self._start("backend", "--join", f"127.0.0.1:{cluster}")
         probe = [tools.path_of("curl"), "-fsk", "--noproxy", "*", "--retry", str(START_SECONDS), "--retry-delay", "1"]
         probe += ["--retry-all-errors", "-H", f"Host: {HOST}"]

@@ -85,7 +85,7 @@ class Fleet:
         common = {"bind-address": "127.0.0.1", "cluster-secret": os.urandom(24).hex()}
         own = {"store": store, "limits": {"memory": memory}}
         balancer = {**common, "port": _CLUSTER, "admin-address": f"127.0.0.1:{_ADMIN}"}
-        file = self._write("lb.json", {**balancer, "load-balancer-config": own})
+        file = self._write("lb.json", {**balancer, **own})
         migrate = ["config", "store", "migrate", "--owner", "postgres", "-c", str(file)]
         _run([java, "-XX:TieredStopAtLevel=1", "-jar", str(jar), *migrate], {"PGPASSWORD": "unused"})
         content = f"""'{{"addresses": ["127.0.0.1:{_ORIGIN}"], "domains": ["app-' || n || '.example.com"]}}'"""
@@ -95,7 +95,7 @@ class Fleet:
         exchange.await_answer("the load balancer", self.balancer, _ADMIN, "/healthz", "localhost")
         served = self.announce()
         own = {"application-config-dir": str(self.directory / "applications")}
-        file = self._write("backend.json", {**common, "port": 0, "admin-address": "off", "backend-config": own})
+        file = self._write("backend.json", {**common, "port": 0, "admin-address": "off", **own})
         self._process(stack, java, jar, "backend", file, ["--join", f"127.0.0.1:{_CLUSTER}"])
         _until("the backend's application", served)
 

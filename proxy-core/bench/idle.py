@@ -70,7 +70,7 @@ class _Network:
         self.java, self.jar, self._stack = java, jar, stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-idle-")))
         self.file = self.directory / "scrimp.json"
-        self.file.write_text(json.dumps({"load-balancer-config": {}, **(settings or {})}))
+        self.file.write_text(json.dumps(settings or {}))
         self.options = {role: peers.packaged_options(java, jar, role, self.file) for role in ("lb", "backend")}
         self.hosts: dict[int, Process] = {}
         self.applications: dict[int, Process] = {}
@@ -131,7 +131,7 @@ class _Network:
         engine = self._stack.enter_context(socketserver.ThreadingUnixStreamServer(str(socket), _Engine))
         threading.Thread(target=engine.serve_forever, daemon=True).start()
         self._stack.callback(engine.shutdown)
-        settings = {"backend-config": {"application-config-dir": str(definitions)}}
+        settings = {"application-config-dir": str(definitions)}
         file.write_text(json.dumps(json.loads(self.file.read_text()) | settings))
         command = ["env", f"DOCKER_HOST=unix://{socket}", self.java, *self.options["lb"], "-jar", str(self.jar), "lb"]
         command += ["-c", str(file), "--docker", f"--app=site={site},site.example.com"]

@@ -295,7 +295,7 @@ class _Setup:
             "access-log": {"format": "off"},
         }
         own = {"bind-address": line.near_address, "port": cluster, "provider": "dummy", "resolver": "dummy"}
-        balancer = start("lb", own | {"load-balancer-config": settings})
+        balancer = start("lb", own | settings)
         with line.far_side():
             _serve_application(self._stack)
             self._start_h2c_endpoint(home)

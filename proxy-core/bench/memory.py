@@ -110,10 +110,10 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
         "static-backends": local,
     }
     group = cgroup.create(stack, _LIMIT_MB)
-    balancer = _start(stack, stage, jar, "lb", {"port": cluster, "provider": "dummy", "load-balancer-config": settings}, group)
+    balancer = _start(stack, stage, jar, "lb", {"port": cluster, "provider": "dummy", **settings}, group)
     announced = [{"name": "plain", "domains": [HOST], "listen-port": plain, "port": origin_port}]
     member = {"port": 0, "provider": "manual", "provider-config": {"addresses": [f"127.0.0.1:{cluster}"]}}
-    backend = _start(stack, stage, jar, "backend", member | {"backend-config": {"applications": announced}}, None)
+    backend = _start(stack, stage, jar, "backend", member | {"applications": announced}, None)
     exchange.await_answer(jar.name, balancer, plain)
     exchange.get(port, "/small", encrypted=True)
     time.sleep(_SETTLE_SECONDS)

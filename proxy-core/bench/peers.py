@@ -253,7 +253,7 @@ class Scrimp:
     def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
         file, configuration = site.directory / "scrimp.json", self._configuration(site)
         if self.memory:
-            configuration["load-balancer-config"]["limits"]["memory"] = self.memory
+            configuration["limits"]["memory"] = self.memory
         file.write_text(json.dumps(configuration, indent=2))
         options = [*packaged_options(self.java, self.jar, "lb", file, self.archives), *self.options.split()]
         command = [self.java, *options, "-jar", str(self.jar), "lb", "-c", str(file)]
@@ -284,19 +284,17 @@ class Scrimp:
             "provider": "dummy",
             "resolver": "dummy",
             "admin-address": f"127.0.0.1:{site.admin_port}",
-            "load-balancer-config": {
-                "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
-                **encryption,
-                "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
-                "timeouts": {
-                    "client-header": "10s",
-                    "client-idle": "600s",
-                    "connect": "3s",
-                    "first-byte": "60s",
-                    "drain": "1s",
-                },
-                "access-log": {"format": "off"},
+            "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
+            **encryption,
+            "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
+            "timeouts": {
+                "client-header": "10s",
+                "client-idle": "600s",
+                "connect": "3s",
+                "first-byte": "60s",
+                "drain": "1s",
             },
+            "access-log": {"format": "off"},
         }
 
 

@@ -42,8 +42,8 @@ class _Installation:
             "port": ports.free(),
             "admin-address": f"127.0.0.1:{ports.free()}",
             "generate-admin-token": True,
-            "load-balancer-config": {"allowed-listen-ports": [self._port]},
-            "backend-config": {"application-config-dir": str(home / "apps.d")},
+            "allowed-listen-ports": [self._port],
+            "application-config-dir": str(home / "apps.d"),
         }
         (home / "scrimp.json").write_text(json.dumps(configuration))
         self._environment = peers.environment(

@@ -147,7 +147,7 @@ def running(java: str, jars: dict[str, Path], cpus: machine.Cpus) -> Iterator[tu
             direct |= {"addresses": [f"127.0.0.1:{encrypted}"], "backend-tls": {"insecure": True}}
             settings = {"static-backends": [direct], "limits": {"memory": "128m"}, "access-log": {"format": "off"}}
             settings["allowed-listen-ports"] = [port]
-            own = {"port": cluster_port, "provider": "dummy", "resolver": "dummy", "load-balancer-config": settings}
+            own = {"port": cluster_port, "provider": "dummy", "resolver": "dummy", **settings}
             flags = ["--join", f"127.0.0.1:{cluster_port}", "--tunnel=on", "--app", f"tunnel={plain},{_TUNNEL}@{port}"]
             balancer = start(name, "lb", cpus.proxy, own)
             pairs[name] = Pair(port, balancer, start(name, "backend", cpus.load, {"port": 0}, *flags))

@@ -10,8 +10,8 @@ check_archive() {
   mkdir "$root/etc/systemd/system/scrimplb.service.d"
   cat >"$root/etc/systemd/system/scrimplb.service.d/archive.conf" <<END
 [Service]
-Environment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_CA=/usr/local/share/ca-certificates/providers.crt
-Environment=SCRIMP_LOAD_BALANCER_CONFIG_PLAIN_PORTS=8600
+Environment=SCRIMP_ACME_CA=/usr/local/share/ca-certificates/providers.crt
+Environment=SCRIMP_PLAIN_PORTS=8600
 END
   rent bare
   same "Java on the machine" "" "$(on bare sh -c 'command -v java; ls /usr/lib/jvm 2>/dev/null; true')"

@@ -9,7 +9,7 @@ memory_limit=100000
 check_docker() {
   make_docker_machine host
   # The load and the downloads use ports without TLS.
-  echo SCRIMP_LOAD_BALANCER_CONFIG_PLAIN_PORTS=8600,8601 >"$work/host/root/etc/scrimplb/environment.lb"
+  echo SCRIMP_PLAIN_PORTS=8600,8601 >"$work/host/root/etc/scrimplb/environment.lb"
   start_containers
   check_one_command
   check_download_cost
@@ -65,7 +65,7 @@ check_all_sites() {
 
 check_one_command() {
   # What a machine of 512 MB gets by default.
-  echo SCRIMP_LOAD_BALANCER_CONFIG_LIMITS_MEMORY=192m >>"$work/host/root/etc/scrimplb/environment.lb"
+  echo SCRIMP_LIMITS_MEMORY=192m >>"$work/host/root/etc/scrimplb/environment.lb"
   has "sudo scrimp lb --docker" "equivalent to root; 'sudo scrimp lb --no-docker'" \
     "$(as_admin host sudo scrimp lb --docker --acme me@example.com 2>&1)"
   on host sh -ec 'mkdir -p /var/www/shop; echo "<?php echo 6 * 7;" >/var/www/shop/index.php'

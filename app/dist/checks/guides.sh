@@ -82,7 +82,7 @@ rent() {
   cat "$work/providers/hosts" >>"$root/etc/hosts"
   cp "$work"/providers/*.crt "$root/usr/local/share/ca-certificates/"
   mkdir -p "$root/etc/systemd/system/scrimplb.service.d"
-  printf '[Service]\nEnvironment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_DIRECTORY=https://acme.test:14000/dir\n' \
+  printf '[Service]\nEnvironment=SCRIMP_ACME_DIRECTORY=https://acme.test:14000/dir\n' \
     >"$root/etc/systemd/system/scrimplb.service.d/pebble.conf"
   boot "$1"
   quietly on "$1" update-ca-certificates

@@ -186,8 +186,7 @@ check_features() {
   cat >"$work/scrimp.yaml" <<END
 cluster-secret: "$(engine run --rm --network none scrimp-lb config secret)"
 admin-token: "$(engine run --rm --network none scrimp-lb config secret)"
-load-balancer-config:
-  static-backends: [{ name: admin, addresses: ["127.0.0.1:9494"], listen-port: 443 }]
+static-backends: [{ name: admin, address: ["127.0.0.1:9494"], listen-port: 443 }]
 END
   quietly engine run --detach --name features --read-only --read-only-tmpfs=false --cap-drop ALL \
     --sysctl net.ipv4.ip_unprivileged_port_start=0 --publish 127.0.0.1:8443:443 \

@@ -75,8 +75,8 @@ start_customer() {
   # The archive's Java trusts only the public authorities, and the load needs a port without TLS.
   install -D -m 644 /dev/stdin "$work/$1/root/etc/systemd/system/scrimplb.service.d/install.conf" <<END
 [Service]
-Environment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_CA=/usr/local/share/ca-certificates/providers.crt
-Environment=SCRIMP_LOAD_BALANCER_CONFIG_PLAIN_PORTS=8600
+Environment=SCRIMP_ACME_CA=/usr/local/share/ca-certificates/providers.crt
+Environment=SCRIMP_PLAIN_PORTS=8600
 END
   rent "$1"
   in_network "$1" python3 "$checks/application.py" 3000 2>/dev/null &

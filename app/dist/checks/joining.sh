@@ -80,11 +80,11 @@ check_backend_upgrade() {
   await "an answer of the upgraded backend" has_endpoint shop
 
   before=$(on second systemctl show --property MainPID scrimplb-backend)
-  sed -i 's/"backend-config":/"backend-confg":/' "$file"
+  sed -i 's/"application-config-dir":/"application-confg-dir":/' "$file"
   has "an upgrade with a wrong configuration" "the upgraded backend is not running" \
     "$(on second apt-get install -y --reinstall /home/admin/newer.deb 2>&1)"
   same "the backend after this upgrade" "$before" "$(on second systemctl show --property MainPID scrimplb-backend)"
-  sed -i 's/"backend-confg":/"backend-config":/' "$file"
+  sed -i 's/"application-confg-dir":/"application-config-dir":/' "$file"
 }
 
 has_endpoint() { on server scrimp status | grep "$1" && prints Hello get --header "Host: $1.test" "$site/"; }

@@ -83,7 +83,7 @@ completions() {
 }
 
 check_start() {
-  echo '{ "name": "hello", "application-port": 8081 }' >"$(config apps.d/hello.scrimp.json)"
+  echo '{ "name": "hello", "port": 8081 }' >"$(config apps.d/hello.scrimp.json)"
   ! on server systemctl enable --now scrimplb-backend 2>/dev/null || fail "a backend starts without a cluster"
   await "advice for a backend without a cluster" journal_has server scrimplb-backend "scrimp invite"
   quietly on server systemctl disable --now scrimplb-backend
@@ -145,7 +145,7 @@ end_download() {
 
 await_end_of() { await "the end of the replaced process" on server test ! -e "/proc/$1"; }
 
-break_configuration() { sed -i 's/"backend-config":/"backend-confg":/' "$(config scrimp.json)"; }
+break_configuration() { sed -i 's/"application-config-dir":/"application-confg-dir":/' "$(config scrimp.json)"; }
 
 check_reload() {
   local before
@@ -159,7 +159,7 @@ check_reload() {
     "$(property scrimplb ActiveState) $(property scrimplb MainPID)"
 
   # A setting that needs a new process.
-  sed 's|^  "load-balancer-config": {|& "access-log": { "format": "json", "target": "/var/log/scrimplb/access.log" }|' \
+  sed 's|^{|& "access-log": { "format": "json", "target": "/var/log/scrimplb/access.log" },|' \
     "$work/scrimp.json" >"$(config scrimp.json)"
   start_download
   quietly on server systemctl reload scrimplb

@@ -10,17 +10,13 @@ write_native_site() {
   chmod 644 "$1/srv/key.pem"
   cat >"$1/srv/scrimp.json" <<END
 {
-  "load-balancer-config": {
-    "transport": "epoll",
-    "http3": true,
-    "certificates": [{ "chain": "/srv/chain.pem", "key": "/srv/key.pem" }]
-  },
-  "backend-config": {
-    "applications": [
-      { "name": "site", "files": "/srv/site" },
-      { "name": "hello", "port": 3000, "paths": ["/hello"] }
-    ]
-  }
+  "transport": "epoll",
+  "http3": true,
+  "certificates": [{ "chain": "/srv/chain.pem", "key": "/srv/key.pem" }],
+  "applications": [
+    { "name": "site", "files": "/srv/site" },
+    { "name": "hello", "port": 3000, "paths": ["/hello"] }
+  ]
 }
 END
 }

@@ -14,7 +14,7 @@ paste_hints() {
   entries=$(grep -oP 'docker.middlewares: \K"\w+": \[.*?\](?= [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
   logins=$(grep -oP 'the list logins: \K\{.*?\}(?= [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
   say "the hints propose $entries and $logins"
-  printf '{"load-balancer-config": {"docker": {"labels": "traefik", "middlewares": {%s, "retry@file": []}}, "logins": [%s]}}\n' \
+  printf '{"docker": {"labels": "traefik", "middlewares": {%s, "retry@file": []}}, "logins": [%s]}\n' \
     "$entries" "$logins" >"$work/mover/root/etc/scrimplb/scrimp.json"
   quietly on mover systemctl restart scrimplb
 }
@@ -36,7 +36,7 @@ check_traefik() {
   quietly openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com' \
     -keyout "$project/key.pem" -out "$project/chain.pem"
   chmod 644 "$project/key.pem"
-  printf 'SCRIMP_LOAD_BALANCER_CONFIG_%s\n' TLS_CHAIN_LOCATION=/srv/move/chain.pem TLS_KEY_LOCATION=/srv/move/key.pem \
+  printf 'SCRIMP_%s\n' TLS_CHAIN_LOCATION=/srv/move/chain.pem TLS_KEY_LOCATION=/srv/move/key.pem \
     DOCKER_ENTRYPOINTS=web,websecure 'DOCKER_DEFAULT_DOMAIN={name}.example.com' >"$work/mover/root/etc/scrimplb/environment.lb"
   output=$(as_admin mover sudo scrimp lb --docker traefik 2>&1) || fail "$output"
   has "the list of routes" "move/plain: move-plain.example.com/ (open to everybody)" "$output"

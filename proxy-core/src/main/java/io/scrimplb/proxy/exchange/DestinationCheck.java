@@ -64,7 +64,7 @@ final class DestinationCheck {
      * The maximum number of index and fallback files, such as {@code index.html}, whose access rules we check per
      * request. If a site has more, we first ask the endpoint which file it will serve.
      */
-    private static final int MAX_PREDICTED_SUBSTITUTES = 4;
+    private static final int MAX_PREDICTED_SUBSTITUTES = 5;
 
     /**
      * Maximum length of a directory path for which the proxy checks access to every possible index file. For longer
@@ -111,6 +111,9 @@ final class DestinationCheck {
         ConditionResults results = new ConditionResults(request);
         add(protectionOf(path, results));
         List<String> substitutes = route.upstream().substitutes();
+        if (route.upstream().hasUnknownSubstitutes() || substitutes.contains(LocalContent.PAGE_SUFFIX)) {
+            addProtectionOfShortName(path.decoded(), results);
+        }
         if (route.upstream().hasUnknownSubstitutes()) {
             // The proxy cannot predict which path this endpoint will actually serve. If the host has any protected
             // paths, ask the endpoint first, so that access to the actual path can be checked.
@@ -129,6 +132,21 @@ final class DestinationCheck {
      */
     static LocalReply notCheckedByParent() {
         return DeclineReason.UNTOUCHED.mark(LocalReply.NO_ENDPOINT);
+    }
+
+    /**
+     * Applies the rules for {@code /note} to {@code /note.html}, which is the same page. Rules that also cover a
+     * neighbouring name are skipped, so that an exception for {@code /login.html} still holds on a protected site.
+     */
+    private void addProtectionOfShortName(String path, ConditionResults results) {
+        if (path.endsWith(LocalContent.PAGE_SUFFIX)) {
+            String name = RequestPath.encode(path.substring(0, path.length() - LocalContent.PAGE_SUFFIX.length()));
+            List<RequestFilter> protection = protectionOf(RequestPath.of(name), results);
+            if (!protection.isEmpty()) {
+                protection.removeAll(protectionOf(RequestPath.of(name + "-"), results));
+                add(protection);
+            }
+        }
     }
 
     private boolean hostHasProtection(RequestHead head) {
@@ -300,7 +318,8 @@ final class DestinationCheck {
         String file = RequestPath.bytesOf(name);
         if (!name.startsWith("/")) {
             String directory = path.decoded();
-            if (!directory.endsWith("/")) {
+            // An index file applies only to a path that ends in a slash, and the page suffix only to other paths.
+            if (directory.endsWith("/") == name.equals(LocalContent.PAGE_SUFFIX)) {
                 return false;
             }
             if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES

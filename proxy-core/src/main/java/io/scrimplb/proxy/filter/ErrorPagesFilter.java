@@ -12,11 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Shows the error pages configured for an application when the proxy or the built-in file server generates an error.
- * Error responses that the application itself sends are passed through unchanged.
+ *
  *
  * @param pages the error pages. If several match a status, the page with the narrowest status range is used
+ * @param replacesOwn whether the pages also replace the application's own error responses, except those in JSON
  */
-public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
+public record ErrorPagesFilter(List<Page> pages, boolean replacesOwn) implements ResponseFilter {
 
     /**
      * The {@code Server} header value in error responses from the built-in file server. The file server has no error
@@ -26,6 +27,10 @@ public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
 
     private static final String HTML = "text/html; charset=utf-8";
 
+    /** The headers that describe or restrict the body that a page replaces. */
+    private static final List<String> BODY_HEADERS = List.of(
+            "Server", "Content-Encoding", "Content-Disposition", "Content-Security-Policy", "ETag", "Last-Modified");
+
     /** A complete HTML document for a range of status codes. */
     public record Page(StatusRange statuses, String html) {}
 
@@ -34,6 +39,11 @@ public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
                 .sorted(Comparator.comparingInt(
                         page -> page.statuses().to() - page.statuses().from()))
                 .toList();
+    }
+
+    /** Creates a filter that leaves the application's own error responses unchanged. */
+    public ErrorPagesFilter(List<Page> pages) {
+        this(pages, false);
     }
 
     @Override
@@ -46,21 +56,24 @@ public record ErrorPagesFilter(List<Page> pages) implements ResponseFilter {
         ParsedRequest parsed = ParsedRequest.of(request);
         parsed.useErrorPages(this);
         if (!parsed.head().prefersJson()) {
-            request.addStage(this::replaceBareError);
+            request.addStage(this::replaceError);
         }
     }
 
-    private void replaceBareError(ResponseStage.Response response) {
+    private void replaceError(ResponseStage.Response response) {
         boolean bare = response.header("Server").orElse("").equals(FILE_SERVER);
-        byte[] page = bare ? pageOf(response.status()) : null;
+        boolean own = replacesOwn
+                && response.cause().isEmpty()
+                && !response.header("Content-Type").orElse("").contains("json");
+        byte[] page = bare || own ? pageOf(response.status()) : null;
         if (page == null) {
             return;
         }
         response.edit(HeaderEdit.set("Content-Type", HTML));
-        response.edit(HeaderEdit.remove("Server"));
+        BODY_HEADERS.forEach(name -> response.edit(HeaderEdit.remove(name)));
         response.transformBody(new ResponseStage.BodyTransformer() {
             @Override
-            public void transform(ByteBuffer bare, Consumer<ByteBuffer> out) {}
+            public void transform(ByteBuffer replaced, Consumer<ByteBuffer> out) {}
 
             @Override
             public void finish(Consumer<ByteBuffer> out) {

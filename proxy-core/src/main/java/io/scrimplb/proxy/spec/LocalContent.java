@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id identifies the content. Endpoints on the same machine may share an ID
  * @param substitutes a directory's index files (such as {@code index.html}) and its fallback file (such as {@code
- *     /app.html}, with a leading slash)
+ *     /app.html}, with a leading slash), and {@link #PAGE_SUFFIX}
  * @param rewrites how a child load balancer may rewrite paths, if at all
  * @param scripts whether the endpoint is a directory in which scripts are run
  */
@@ -29,6 +29,12 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
      * </ol>
      */
     public static final String FILE_HEADER = "Scrimp-File";
+
+    /**
+     * Among the {@link #substitutes}, means that {@code /note.html} may be served for {@code /note}. It cannot be the
+     * name of an index file, because those do not begin with a dot.
+     */
+    public static final String PAGE_SUFFIX = ".html";
 
     public static final String QUERY = "?";
     public static final String NO_SUBSTITUTE = "none";

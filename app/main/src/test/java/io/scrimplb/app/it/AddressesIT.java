@@ -74,7 +74,7 @@ class AddressesIT {
         launch("lb1", "lb")
                 .environment("SCRIMP_PROVIDER", "file")
                 .environment("SCRIMP_PROVIDER_CONFIG_PATH", seeds.toString())
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_PERIOD", "1h")
+                .environment("SCRIMP_PUSH_PERIOD", "1h")
                 .start()
                 .awaitLog("published " + fabric.address(1));
         backend();

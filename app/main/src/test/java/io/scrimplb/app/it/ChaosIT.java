@@ -431,12 +431,11 @@ class ChaosIT {
         Scrimp balancer = launch(host, "lb")
                 .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .environment("STATE_DIRECTORY", disk.toString())
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_PERIOD", "1s")
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_JITTER", "0s")
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_ACCESS_LOG_FORMAT", "json")
+                .environment("SCRIMP_PUSH_PERIOD", "1s")
+                .environment("SCRIMP_PUSH_JITTER", "0s")
+                .environment("SCRIMP_ACCESS_LOG_FORMAT", "json")
                 .environment(
-                        "SCRIMP_LOAD_BALANCER_CONFIG_ACCESS_LOG_TARGET",
-                        disk.resolve("access.log").toString())
+                        "SCRIMP_ACCESS_LOG_TARGET", disk.resolve("access.log").toString())
                 .under(command)
                 .start();
         members.put(host, balancer);
@@ -448,7 +447,7 @@ class ChaosIT {
                 secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(Patience.NEVER));
         Scrimp backend = launch(host, "backend", "--app", "shop=8081,shop.test@8080", "--app", "db=5432/tcp@8500")
                 .environment("SCRIMP_JOIN_TOKEN", token.reveal())
-                .environment("SCRIMP_BACKEND_CONFIG_TUNNEL", host.equals("home") ? "on" : "off")
+                .environment("SCRIMP_TUNNEL", host.equals("home") ? "on" : "off")
                 .under(fabric.on(host))
                 .start();
         members.put(host, backend);

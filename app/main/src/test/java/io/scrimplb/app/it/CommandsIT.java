@@ -35,8 +35,8 @@ class CommandsIT {
 
         rig.applications(fabric, "web", "hello=8081");
         launch("one", "lb", "--join", fabric.address(2))
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TLS_CHAIN_LOCATION", chain.toString())
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TLS_KEY_LOCATION", key.toString())
+                .environment("SCRIMP_TLS_CHAIN_LOCATION", chain.toString())
+                .environment("SCRIMP_TLS_KEY_LOCATION", key.toString())
                 .start();
         Scrimp two = launch("two", "lb", "--join", fabric.address(1)).start();
         launch(

@@ -99,7 +99,7 @@ final class DatabaseBalancer {
                 .jvm("-XX:TieredStopAtLevel=1", "--limit-modules", String.join(",", modules))
                 .environment("PGPASSWORD", PostgresServer.PASSWORD)
                 // A command has one attempt, for which the short limit of a test may not suffice.
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_STORE_TIMEOUT", "30s")
+                .environment("SCRIMP_STORE_TIMEOUT", "30s")
                 .run();
     }
 

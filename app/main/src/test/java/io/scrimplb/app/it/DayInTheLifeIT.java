@@ -207,7 +207,7 @@ class DayInTheLifeIT {
         List<String> arguments = new ArrayList<>(List.of("lb", "--join", address("one"), "--join", address("two")));
         arguments.addAll(List.of(more));
         Scrimp balancer = launch(host, arguments.toArray(String[]::new))
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_DRAIN", DRAIN)
+                .environment("SCRIMP_TIMEOUTS_DRAIN", DRAIN)
                 .start();
         members.put("lb " + host, balancer);
         return balancer;
@@ -215,10 +215,8 @@ class DayInTheLifeIT {
 
     private Scrimp startBackend(String host) throws IOException {
         Scrimp backend = launch(host, "backend", "--join", address("one"), "--join", address("two"))
-                .environment("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", DRAIN)
-                .environment(
-                        "SCRIMP_BACKEND_CONFIG_APPLICATION_CONFIG_DIR",
-                        applications(host).toString())
+                .environment("SCRIMP_TIMEOUTS_DRAIN", DRAIN)
+                .environment("SCRIMP_APPLICATION_CONFIG_DIR", applications(host).toString())
                 .start();
         members.put("backend " + host, backend);
         return backend;

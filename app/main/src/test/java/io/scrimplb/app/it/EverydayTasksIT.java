@@ -221,7 +221,7 @@ class EverydayTasksIT {
     }
 
     private Scrimp startBalancer(String command) throws IOException {
-        String acme = "SCRIMP_LOAD_BALANCER_CONFIG_ACME_";
+        String acme = "SCRIMP_ACME_";
         Scrimp balancer = launch(command)
                 .environment(acme + "DIRECTORY", pebble.directoryUrl().toString())
                 .environment(acme + "CA", pebble.roots().toString())

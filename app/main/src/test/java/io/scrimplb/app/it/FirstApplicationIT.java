@@ -102,7 +102,7 @@ class FirstApplicationIT {
             fabric.output(CLIENT, "sh", "-c", "curl -sfk -m 30 -o " + root + " " + pebble.rootUrl() + "; true");
             return Files.exists(root) && Files.readString(root).contains("END CERTIFICATE");
         });
-        String acme = "SCRIMP_LOAD_BALANCER_CONFIG_ACME_";
+        String acme = "SCRIMP_ACME_";
         onVps("lb")
                 .environment(acme + "DIRECTORY", pebble.directoryUrl().toString())
                 .environment(acme + "CA", pebble.roots().toString())

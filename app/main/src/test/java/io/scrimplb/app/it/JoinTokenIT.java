@@ -58,7 +58,7 @@ class JoinTokenIT {
         lb = rig.scrimp("lb")
                 .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 // A request for an application without an endpoint would wait for one, and so would the test.
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_QUEUE_TIMEOUT", "500ms")
+                .environment("SCRIMP_QUEUE_TIMEOUT", "500ms")
                 .under(fabric.on("lb1"))
                 .start();
         lb.awaitLog("load balancer ready");

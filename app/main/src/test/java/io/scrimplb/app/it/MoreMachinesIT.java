@@ -136,7 +136,7 @@ class MoreMachinesIT {
         assertThat(forBalancer.awaitExit()).isZero();
         assertThat(forBalancer.stdout()).singleElement().asString().matches("scrimp lb --join \\S+");
         assertThat(forBalancer.report())
-                .contains("ca.internal", "'load-balancer-config.acme'", "'load-balancer-config.certificates'")
+                .contains("ca.internal", "'acme'", "'certificates'")
                 .contains("'tls-chain-location'", "'tls-key-location'", chain + ", " + key)
                 .doesNotContain("private-path");
 

@@ -55,8 +55,8 @@ class NatTunnelIT {
         Scrimp started = rig.scrimp(arguments.toArray(String[]::new))
                 .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 // A busy machine takes longer to restart a backend than requests wait by default.
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_QUEUE_TIMEOUT", "30s")
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_CONNECT", "20s")
+                .environment("SCRIMP_QUEUE_TIMEOUT", "30s")
+                .environment("SCRIMP_TIMEOUTS_CONNECT", "20s")
                 .environment("STATE_DIRECTORY", directory.resolve(host).toString())
                 .under(fabric.on(host))
                 .start();

@@ -299,8 +299,8 @@ class ProblemsIT {
         fault(
                 "a key has no effect",
                 "A file in apps.d on web1 needs attention",
-                "resources has no effect",
-                () -> application("wiki", alive, "resources: {cpu: 1}"),
+                "balance.key has no effect",
+                () -> application("wiki", alive, "balance: {policy: random, key: path}"),
                 () -> application("wiki", alive, ""));
         String database = "name: db\nprotocol: tcp\nfilters: [{allow: [10.0.0.0/8]}]\napplication-port: " + alive
                 + "\nlisten-port: ";

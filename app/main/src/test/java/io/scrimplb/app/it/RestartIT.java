@@ -188,7 +188,7 @@ class RestartIT {
         // These keep their connections, so a request can be on its way to the silent host.
         rig.applications(SessionHost.class, fabric, "web", "web=8081");
         rig.scrimp("lb", "--join", fabric.address(1))
-                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_FIRST_BYTE", "1h")
+                .environment("SCRIMP_TIMEOUTS_FIRST_BYTE", "1h")
                 .under(fabric.on("lb"))
                 .start();
         rig.scrimp("backend", "--join", fabric.address(1), "--app", "web=8081")

@@ -88,9 +88,9 @@ class RoutedQuicklyIT {
         Duration changed = Waiting.routed(port, "shop.test", "second");
         assertThat(wait.subtractedFrom(changed)).as("changed").isLessThanOrEqualTo(FILE_CHANGE);
 
-        Site.replace(apps.resolve("bad.scrimp.json"), "{\n  \"name\": \"bad\",\n  \"aplication-port\": 1\n}\n");
+        Site.replace(apps.resolve("bad.scrimp.json"), "{\n  \"name\": \"bad\",\n  \"prot\": 1\n}\n");
         String complaint = agent.awaitLog("bad.scrimp.json:3:");
-        assertThat(complaint).contains("did you mean").contains("application-port");
+        assertThat(complaint).contains("did you mean").contains("port");
         assertThat(HttpClientConnection.get(port, "shop.test", "/").body()).isEqualTo("second");
 
         wait = CpuWait.fromNowOn(agent, balancer.process());
@@ -117,7 +117,7 @@ class RoutedQuicklyIT {
         return Site.object()
                 .put("name", name)
                 .put("listen-port", Integer.toString(listenPort))
-                .put("application-port", Integer.toString(applicationPort))
+                .put("port", Integer.toString(applicationPort))
                 .set("domains", Site.object().arrayNode().add(name + ".test"))
                 .toString();
     }

@@ -272,7 +272,7 @@ public final class CredentialResources {
                 .authorityHost()
                 .ifPresent(
                         host -> warnings.add("The new load balancer cannot serve HTTPS with certificates from " + host
-                                + " unless you first copy the setting 'load-balancer-config.acme' to it, along with any"
+                                + " unless you first copy the setting 'acme' to it, along with any"
                                 + " files and secrets that the setting refers to."
                                 + " If you start this load balancer with --acme, add that flag as well."));
         if (!tls.certificates().isEmpty()) {
@@ -282,7 +282,7 @@ public final class CredentialResources {
                     .distinct()
                     .toList();
             warnings.add("The new load balancer cannot serve HTTPS with your own certificates unless you first copy"
-                    + " the setting 'load-balancer-config.certificates' (or 'tls-chain-location' and"
+                    + " the setting 'certificates' (or 'tls-chain-location' and"
                     + " 'tls-key-location') and these files to it: "
                     + String.join(", ", files));
         }

@@ -46,11 +46,9 @@ public final class ConfigChecks {
                         root,
                         ScrimpSchema.ADVERTISE_ADDRESS,
                         "other members cannot reach " + address.getHostAddress() + "; use an address of this machine"));
-        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).ifPresent(values -> checkLoadBalancer(values, root, schema));
+        checkLoadBalancer(root, schema);
         checkSections(Place.BACKEND, root, schema);
-        root.find(ScrimpSchema.BACKEND_CONFIG)
-                .flatMap(backend -> backend.find(ScrimpSchema.APPLICATIONS))
-                .ifPresent(applications::checkApplications);
+        root.find(ScrimpSchema.APPLICATIONS).ifPresent(applications::checkApplications);
     }
 
     private void checkRole(Values root, Role role) {
@@ -151,19 +149,20 @@ public final class ConfigChecks {
         schema.presentSections(place, root).forEach((section, values) -> section.check(values, root, problems));
     }
 
-    private void checkLoadBalancer(Values values, Values root, ConfigSchema schema) {
-        TlsSchema.check(values, problems);
+    private void checkLoadBalancer(Values root, ConfigSchema schema) {
+        TlsSchema.check(root, problems);
         checkSections(Place.CERTIFICATES, root, schema);
         checkSections(Place.LOAD_BALANCER, root, schema);
-        if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
+        if (root.has(LoadBalancerSchema.ALLOWED_LISTEN_PORTS)
+                && root.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
-                    values,
+                    root,
                     LoadBalancerSchema.ALLOWED_LISTEN_PORTS,
-                    "is empty, so no application could be reached; remove the key to allow 80, 443 and 8000-8999");
+                    "is empty, so no application could be reached; list some ports, or remove the key");
         }
         checkSections(Place.LOGINS, root, schema);
-        applications.checkSettings(values, SettingsSchema.FILTERS);
-        values.find(LoadBalancerSchema.STATIC_BACKENDS)
+        applications.checkSettings(root, SettingsSchema.FILTERS);
+        root.find(LoadBalancerSchema.STATIC_BACKENDS)
                 .ifPresent(backends -> applications.checkApplications(backends, LocalTargetSchema.ADDRESS));
     }
 }

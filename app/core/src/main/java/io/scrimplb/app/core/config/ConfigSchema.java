@@ -10,13 +10,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** All keys of the configuration file: the common ones, and the sections of the feature modules. Immutable. */
 public final class ConfigSchema {
     private final List<ConfigSection> sections;
-    private final ObjectType loadBalancer;
-    private final ObjectType backend;
+    private final List<Key<?>> loadBalancer;
+    private final List<Key<?>> backend;
     private final ObjectType root;
 
     /**
@@ -28,35 +27,20 @@ public final class ConfigSchema {
         this.sections = List.copyOf(sections);
         this.loadBalancer = LoadBalancerSchema.with(sections);
         this.backend = ScrimpSchema.backendWith(Place.BACKEND.keysOf(sections));
-        List<Key<?>> keys = new ArrayList<>(ScrimpSchema.ROOT.keys());
-        replaceType(keys, ScrimpSchema.LOAD_BALANCER_CONFIG, loadBalancer);
-        replaceType(keys, ScrimpSchema.BACKEND_CONFIG, backend);
+        List<Key<?>> keys = new ArrayList<>(ScrimpSchema.MEMBER);
+        keys.addAll(loadBalancer);
+        keys.addAll(backend);
         this.root = new ObjectType(true, keys);
-    }
-
-    private static void replaceType(List<Key<?>> keys, Key<Values> key, ObjectType type) {
-        // Compare names, because the first call of a record's equals() costs a command 20 ms.
-        keys.replaceAll(other -> other.matches(key.name()) ? Key.of(key.name(), type, key.doc()) : other);
-    }
-
-    /** Returns the sections that belong in {@code load-balancer-config} or in {@code backend-config}, depending on the role. */
-    public List<ConfigSection> sections(Role role) {
-        return sections.stream()
-                .filter(section -> section.place().role() == role)
-                .toList();
     }
 
     /** Returns the parsed values of the configuration sections at {@code place}. Absent sections are skipped. */
     Map<ConfigSection, Values> presentSections(Place place, Values root) {
-        Optional<Values> parent =
-                root.find(place == Place.BACKEND ? ScrimpSchema.BACKEND_CONFIG : ScrimpSchema.LOAD_BALANCER_CONFIG);
+
         Map<ConfigSection, Values> present = new LinkedHashMap<>();
         for (ConfigSection section : sections) {
-            if (section.place() == place && parent.isPresent()) {
-                parent.get()
-                        .find(section.key())
-                        .ifPresent(
-                                value -> present.put(section, value instanceof Values object ? object : parent.get()));
+            if (section.place() == place) {
+                root.find(section.key())
+                        .ifPresent(value -> present.put(section, value instanceof Values object ? object : root));
             }
         }
         return present;
@@ -76,12 +60,12 @@ public final class ConfigSchema {
         return records;
     }
 
-    /**
-     * Returns a description of the whole configuration file, including the sections of feature modules.
-     *
-     * <p>Do not parse with this type, because it contains copies of some {@code Key} constants and lookups will fail.
-     * Use {@link ScrimpSchema#ROOT} and {@link #typeOf} instead.
-     */
+    /** Returns the keys that configure a load balancer, or those for this machine's applications. */
+    public List<Key<?>> keys(Role role) {
+        return role == Role.LOAD_BALANCER ? loadBalancer : backend;
+    }
+
+    /** Returns the type of the whole configuration file. */
     public ObjectType root() {
         return root;
     }
@@ -96,10 +80,7 @@ public final class ConfigSchema {
                     .flatMap(ProviderSchema::of)
                     .orElse(ProviderSchema.ANY);
         }
-        if (key == ScrimpSchema.BACKEND_CONFIG) {
-            return backend;
-        }
-        return key == ScrimpSchema.LOAD_BALANCER_CONFIG ? loadBalancer : key.type();
+        return key.type();
     }
 
     /** Returns whether the setting at {@code path} is a secret. Secrets must not appear in messages. */
@@ -116,5 +97,9 @@ public final class ConfigSchema {
             }
         }
         return false;
+    }
+
+    public List<ConfigSection> sections() {
+        return sections;
     }
 }

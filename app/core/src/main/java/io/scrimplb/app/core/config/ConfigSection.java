@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The part of {@code load-balancer-config} or {@code backend-config} that belongs to one feature module, such as {@code
+ * The part of the configuration file that belongs to one feature module, such as {@code
  * acme}. An implementation declares the section's keys, validates them, and converts them to a record. At run time, the
  * module obtains that record from {@link LoadBalancerConfig#section} or {@link BackendConfig#section}. Implementations
  * are stateless.
@@ -21,14 +21,14 @@ public interface ConfigSection {
      * order of their modules. Warnings are reported in the order of these constants.
      */
     enum Place {
-        /** A section that is listed at the end of {@code load-balancer-config}. */
+        /** A section that is listed after the load balancer's other keys. */
         LOAD_BALANCER,
-        /** A section that is listed in {@code backend-config}. */
+        /** A section about this machine's applications, which both roles read. */
         BACKEND,
-        /** A section that decides who may log in. It is listed in {@code load-balancer-config}, after {@code static-backends}. */
+        /** A section that decides who may log in. It is listed after {@code static-backends}. */
         LOGINS,
         /**
-         * The position for sections that provide certificates: inside {@code load-balancer-config}, following the
+         * The position for sections that provide certificates: following the
          * settings for certificate files.
          */
         CERTIFICATES;

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.application.ApplicationWarnings;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.core.config.settings.AuthSchema;
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.Application;
@@ -49,25 +50,22 @@ public final class ConfigWarnings {
         for (Place place : Place.values()) {
             schema.presentSections(place, root).forEach((section, values) -> section.warn(values, found));
         }
-        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
-        if (!TlsSchema.hasCertificateFiles(balancer)
+
+        if (!TlsSchema.hasCertificateFiles(root)
                 && schema.presentSections(Place.CERTIFICATES, root).isEmpty()) {
-            found.unused(balancer, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
+            found.unused(root, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
-        found.checkUnused(balancer);
-        found.applications.checkListFiles(balancer, SettingsSchema.FILTERS);
-        for (Values backend : balancer.need(LoadBalancerSchema.STATIC_BACKENDS)) {
-            found.applications.checkListFiles(backend, SettingsSchema.OWN_FILTERS);
+        found.checkUnused(root);
+        found.applications.checkListFiles(root);
+        for (Values backend : root.need(LoadBalancerSchema.STATIC_BACKENDS)) {
+            found.applications.checkListFiles(backend);
         }
-        root.need(ScrimpSchema.BACKEND_CONFIG)
-                .need(ScrimpSchema.APPLICATIONS)
-                .forEach(found.applications::checkApplication);
-        found.checkLogins(logins, balancer, SettingsSchema.FILTERS, List.of());
-        balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
-                .forEach(backend -> found.checkLogins(
-                        logins, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
+        root.need(ScrimpSchema.APPLICATIONS).forEach(found.applications::checkApplication);
+        found.checkLogins(logins, root, List.of());
+        root.need(LoadBalancerSchema.STATIC_BACKENDS)
+                .forEach(backend -> found.checkLogins(logins, backend, backend.need(ApplicationSchema.DOMAINS)));
         for (var key : List.of(LoadBalancerSchema.TRUSTED_PROXIES, LoadBalancerSchema.IDENTITY_PROXIES)) {
-            found.checkProxies(balancer.path(key), LoadBalancerSchema.networks(balancer, key));
+            found.checkProxies(root.path(key), LoadBalancerSchema.networks(root, key));
         }
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
             found.warnings.add(root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than "
@@ -105,7 +103,7 @@ public final class ConfigWarnings {
             if (filter.unconditional() instanceof AuthSpec auth && !auth.login().isEmpty()) {
                 lines.add("auth refers to the login " + auth.login()
                         + ", which cannot be verified from this file. Make sure that every load balancer defines"
-                        + " that login in load-balancer-config.logins; otherwise clients get 503");
+                        + " that login in logins; otherwise clients get 503");
             }
         }
         return lines;
@@ -137,12 +135,8 @@ public final class ConfigWarnings {
                 .map(Key::name)
                 .toList();
         if (!ignored.isEmpty()) {
-            warnings.add(loadBalancer.path() + ": " + String.join(", ", ignored)
+            warnings.add(String.join(", ", ignored)
                     + " have no effect, because this version does not use nginx; remove them");
-        }
-        if (loadBalancer.is(LoadBalancerSchema.TRANSPORT, LoadBalancerSchema.REMOVED_TRANSPORT::equals)) {
-            warnings.add(loadBalancer.path(LoadBalancerSchema.TRANSPORT)
-                    + ": io_uring is no longer supported, so 'auto' is used; remove the key");
         }
     }
 
@@ -152,8 +146,8 @@ public final class ConfigWarnings {
      * <p>Rejecting the file is less safe than a warning. After a failed reload, the old configuration stays in use,
      * possibly with no authentication at all.
      */
-    private void checkLogins(List<LoginConfig> logins, Values owner, Key<List<Values>> filters, List<String> hosts) {
-        for (Values entry : owner.need(filters)) {
+    private void checkLogins(List<LoginConfig> logins, Values owner, List<String> hosts) {
+        for (Values entry : EverydaySchema.filterEntries(owner)) {
             if (entry.has(AuthSchema.AUTH)) {
                 LoginMisfit.among(FilterSchema.filters(entry), hosts, logins)
                         .forEach(line -> warnings.add(entry.path() + ": " + line));

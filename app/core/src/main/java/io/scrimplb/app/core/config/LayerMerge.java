@@ -5,6 +5,7 @@ import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.core.config.settings.Setting;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
@@ -52,7 +53,7 @@ public final class LayerMerge {
                 result.put(name, new ConfigNode.Entry(entry.keyOrigin(), merge(inner, upperObject, lowerObject)));
             } else if (below != null
                     && SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(name)) {
-                result.put(name, mergeProtective(entry, below));
+                result.put(name, mergeProtective(name, entry, below));
             } else if (below != null
                     && below.value() instanceof Sequence lowerList
                     && entry.value() instanceof Sequence upperList) {
@@ -99,13 +100,16 @@ public final class LayerMerge {
         all.keySet().retainAll(SettingsSchema.names(Setting.Trait.PROTECTIVE));
         application
                 .entries()
-                .forEach((name, entry) -> all.merge(name, entry, (lower, upper) -> mergeProtective(upper, lower)));
+                .forEach(
+                        (name, entry) -> all.merge(name, entry, (lower, upper) -> mergeProtective(name, upper, lower)));
         return new Mapping(application.origin(), all);
     }
 
     /** Merges a security setting. Lists of filters are concatenated without repeats, and a null removes nothing. */
-    private static ConfigNode.Entry mergeProtective(ConfigNode.Entry upper, ConfigNode.Entry lower) {
-        if (lower.value() instanceof Sequence first && upper.value() instanceof Sequence second) {
+    private static ConfigNode.Entry mergeProtective(String key, ConfigNode.Entry upper, ConfigNode.Entry lower) {
+        if (key.equals(SettingsLayer.FILTERS)
+                && lower.value() instanceof Sequence first
+                && upper.value() instanceof Sequence second) {
             List<ConfigNode> all = new ArrayList<>(first.elements());
             List<JsonNode> present = all.stream().map(ConfigJson::toJson).toList();
             second.elements().stream()

@@ -19,7 +19,7 @@ import java.util.OptionalLong;
  *
  * @param pushPeriod how often the load balancer publishes its address; at least 1 s
  * @param pushJitter the maximum random deviation from {@code pushPeriod}; not negative
- * @param allowedListenPorts the ports that backends may use on this load balancer; never empty
+ * @param allowedListenPorts the ports that backends may use on this load balancer; empty if not configured
  * @param allowedDomains the domains that backends may use, including wildcards such as {@code *.example.com}. An empty
  *     list allows all domains
  * @param defaults the default settings for applications

@@ -21,12 +21,10 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 
-/** The keys of {@code load-balancer-config}. */
+/** The keys that configure a load balancer. */
 public final class LoadBalancerSchema {
     private static final Duration DAY = Duration.ofDays(1);
     private static final long MIN_MEMORY_BYTES = 16L << 20;
@@ -52,23 +50,19 @@ public final class LoadBalancerSchema {
     static final List<Key<String>> IGNORED = List.of(GENERATOR, GENERATOR_TARGET, GENERATOR_STDOUT);
 
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
-                    "allowed-listen-ports",
-                    new ListType<>("ports and ranges", NetworkTypes.PORT_RANGE),
-                    "Listen ports that backends may ask for.")
-            .defaultsTo("80,443,8000-8999");
+            "allowed-listen-ports",
+            new ListType<>("ports and ranges", NetworkTypes.PORT_RANGE),
+            "Listen ports that applications other than static-backends may use. Default: any port, but an invitation"
+                    + " or a token without --ports grants only 80, 443 and 8000-8999.");
     static final Key<List<String>> ALLOWED_DOMAINS = Key.of(
             "allowed-domains",
             new ListType<>("domains", NetworkTypes.DOMAIN_OR_ADDRESS),
             "Domains that backends may claim. Default: any.");
 
-    /** An obsolete value of the {@code transport} setting. It is still accepted and means {@code auto}. */
-    static final String REMOVED_TRANSPORT = "io_uring";
-
-    static final Key<String> TRANSPORT = Key.of(
+    static final Key<Transport> TRANSPORT = Key.of(
                     "transport",
-                    ScalarTypes.choice("transport", transports()),
+                    ScalarTypes.choice("transport", Transport.class),
                     "How the load balancer does network I/O. 'auto' uses 'epoll' if available, otherwise 'nio'."
-                            + " 'io_uring' is accepted for old configuration files and means 'auto'."
                             + " Changing this key requires a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
@@ -174,12 +168,12 @@ public final class LoadBalancerSchema {
                     Key.of(
                                     "drain",
                                     TimeoutSchema.TIMEOUT,
-                                    "Time for running requests to finish when the load balancer stops.")
+                                    "Time for running requests to finish when the process stops, and for 'scrimp drain --wait'.")
                             .defaultsTo("30s")),
             "Time limits.");
 
-    /** Returns the type of {@code load-balancer-config}, including the sections of the feature modules. */
-    static ObjectType with(List<ConfigSection> sections) {
+    /** Returns the keys of a load balancer, including the sections of the feature modules. */
+    static List<Key<?>> with(List<ConfigSection> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(PUSH_PERIOD, PUSH_JITTER));
         keys.addAll(TlsSchema.keysWith(Place.CERTIFICATES.keysOf(sections)));
         keys.addAll(List.of(ALLOWED_LISTEN_PORTS, ALLOWED_DOMAINS));
@@ -189,7 +183,7 @@ public final class LoadBalancerSchema {
         keys.addAll(List.of(LIMITS, TIMEOUTS));
         keys.addAll(Place.LOAD_BALANCER.keysOf(sections));
         keys.addAll(IGNORED);
-        return new ObjectType(true, keys);
+        return keys;
     }
 
     private LoadBalancerSchema() {}
@@ -199,26 +193,12 @@ public final class LoadBalancerSchema {
         return values.need(key).stream().flatMap(List::stream).toList();
     }
 
-    private static Map<String, String> transports() {
-        Map<String, String> names = new LinkedHashMap<>();
-        List.of("auto", "epoll", REMOVED_TRANSPORT, "nio").forEach(name -> names.put(name, name));
-        return names;
-    }
-
-    private static Transport transport(String name) {
-        return switch (name) {
-            case "epoll" -> Transport.EPOLL;
-            case "nio" -> Transport.NIO;
-            default -> Transport.AUTO;
-        };
-    }
-
     private static Key<String> ignored(String name) {
         return Key.of(name, ScalarTypes.IGNORED, "Ignored. Accepted for compatibility with old configuration files.");
     }
 
-    static LoadBalancerConfig toConfig(Values root, List<Record> sections) {
-        Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+    static LoadBalancerConfig toConfig(Values values, List<Record> sections) {
+
         List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),
@@ -227,13 +207,14 @@ public final class LoadBalancerSchema {
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
                 new ApplicationDefaults(SettingsSchema.toLayer(values)),
-                transport(values.need(TRANSPORT)),
+                values.need(TRANSPORT),
                 Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
                         .toList(),
                 identityProxies,
                 values.need(STATIC_BACKENDS).stream()
                         .flatMap(backend ->
-                                staticBackend(backend, ScrimpSchema.operatorDirs(root), ScrimpSchema.originOf(backend))
+                                staticBackend(
+                                        backend, ScrimpSchema.operatorDirs(values), ScrimpSchema.originOf(backend))
                                         .stream())
                         .toList(),
                 values.need(LIMITS).to(LoadBalancerConfig.Limits.class),

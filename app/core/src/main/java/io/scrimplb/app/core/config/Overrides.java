@@ -12,7 +12,6 @@ import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
-import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Invitation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -126,10 +125,8 @@ public record Overrides(
 
     /**
      * Applies the command-line flags on top of the values from the configuration file and the environment.
-     *
-     * @param role the role that the flags configure, or empty for both roles
      */
-    public Mapping over(ConfigSchema schema, Optional<Role> role, Mapping lower) {
+    public Mapping over(ConfigSchema schema, Mapping lower) {
         Mapping below = lower;
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         adminAddress.ifPresent(address -> values.put(ScrimpSchema.ADMIN_ADDRESS.name(), Scalar.of(ADMIN, address)));
@@ -146,44 +143,20 @@ public record Overrides(
                     ScrimpSchema.PROVIDER_CONFIG.name(),
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
         }
-        Map<String, ConfigNode> balancer = valuesFor(schema, Role.LOAD_BALANCER, role);
-        if (!balancer.isEmpty()) {
-            ValueOrigin origin = balancer.values().iterator().next().origin();
-            values.put(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), Mapping.of(origin, balancer));
-        }
-        Map<String, ConfigNode> backend = valuesFor(schema, Role.BACKEND, role);
-        if (!applications.isEmpty()) {
-            backend.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
-        }
-        tunnel.ifPresent(mode -> backend.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
-        if (!backend.isEmpty()) {
-            values.put(ScrimpSchema.BACKEND_CONFIG.name(), Mapping.of(applications.isEmpty() ? TUNNEL : APP, backend));
-        }
-        return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
-    }
-
-    /**
-     * Returns the settings that command-line flags supply to feature modules, keyed by section name.
-     *
-     * @param owner selects either the load balancer's or the backend's sections
-     * @param running the role being started, if any. Flags do not apply to the other role's sections
-     */
-    private Map<String, ConfigNode> valuesFor(ConfigSchema schema, Role owner, Optional<Role> running) {
-        Map<String, ConfigNode> values = new LinkedHashMap<>();
-        if (running.orElse(owner) != owner) {
-            return values;
-        }
-        for (ConfigSection section : schema.sections(owner)) {
+        for (ConfigSection section : schema.sections()) {
             section.fromFlags(this).ifPresent(keys -> values.put(section.key().name(), keys));
         }
-        return values;
+        if (!applications.isEmpty()) {
+            values.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
+        }
+        tunnel.ifPresent(mode -> values.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
+
+        return LayerMerge.merge(schema, Mapping.of(ValueOrigin.DEFAULT, values), below);
     }
 
     private Sequence withApplicationsOf(Mapping below) {
         List<ConfigNode> all = new ArrayList<>();
-        below.find(ScrimpSchema.BACKEND_CONFIG, Mapping.class)
-                .flatMap(backend -> backend.find(ScrimpSchema.APPLICATIONS, Sequence.class))
-                .ifPresent(listed -> all.addAll(listed.elements()));
+        below.find(ScrimpSchema.APPLICATIONS, Sequence.class).ifPresent(listed -> all.addAll(listed.elements()));
         all.removeIf(element -> element instanceof Mapping application
                 && application
                         .find(ApplicationSchema.NAME, Scalar.class)

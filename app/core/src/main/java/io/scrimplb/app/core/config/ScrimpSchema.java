@@ -4,7 +4,6 @@ import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.core.config.application.LocalTargetSchema;
 import io.scrimplb.app.core.config.application.SleepSchema;
 import io.scrimplb.app.core.config.file.FileStamp;
-import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Installation;
@@ -15,7 +14,6 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
-import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
@@ -23,7 +21,6 @@ import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import java.net.InetAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -135,10 +132,6 @@ public final class ScrimpSchema {
                     "If admin-token is not set, generates a token and stores it in the state directory."
                             + " The systemd units of the Debian package enable this.")
             .defaultsTo("false");
-    public static final Key<Values> LOAD_BALANCER_CONFIG = Key.of(
-            "load-balancer-config",
-            LoadBalancerSchema.with(List.of()),
-            "Settings of a load balancer. Backends ignore them.");
 
     static final Key<Path> APPLICATION_CONFIG_DIR = Key.of(
             "application-config-dir",
@@ -162,13 +155,6 @@ public final class ScrimpSchema {
             "applications",
             new ListType<>("applications", ApplicationSchema.APPLICATION),
             "Applications on this machine. Run 'scrimp reload' to apply changes.");
-    static final Key<Duration> BACKEND_DRAIN = Key.of(
-                    "drain",
-                    TimeoutSchema.TIMEOUT,
-                    "How long a stopping backend waits for running requests to finish. This is also the timeout of"
-                            + " 'scrimp drain --wait'.")
-            .defaultsTo("30s");
-    static final Key<Values> BACKEND_TIMEOUTS = Key.of("timeouts", ObjectType.implied(BACKEND_DRAIN), "Time limits.");
     static final Key<TunnelMode> TUNNEL = Key.of(
             "tunnel",
             ScalarTypes.choice("mode", TunnelMode.class),
@@ -179,12 +165,9 @@ public final class ScrimpSchema {
                     + " applications. A backend with a cluster-secret also defaults to 'auto' if it joins only a"
                     + " load balancer on the same machine and sets neither bind-address nor advertise-address."
                     + " Otherwise the default is 'off'.");
-    public static final Key<Values> BACKEND_CONFIG = Key.of(
-            "backend-config",
-            backendWith(List.of()),
-            "The applications of this machine. A backend announces them; a load balancer [serves them itself](../how-to/applications.md).");
 
-    public static final ObjectType ROOT = ObjectType.implied(
+    /** The keys that every member needs to join the cluster and to be administered. */
+    static final List<Key<?>> MEMBER = List.of(
             LB,
             BIND_ADDRESS,
             PORT,
@@ -201,9 +184,7 @@ public final class ScrimpSchema {
             RESOLVER,
             ADMIN_ADDRESS,
             ADMIN_TOKEN,
-            GENERATE_ADMIN_TOKEN,
-            LOAD_BALANCER_CONFIG,
-            BACKEND_CONFIG);
+            GENERATE_ADMIN_TOKEN);
 
     private ScrimpSchema() {}
 
@@ -211,12 +192,12 @@ public final class ScrimpSchema {
         return Installation.CURRENT == Installation.JAR ? key : key.defaultsTo(text);
     }
 
-    /** Returns the type of {@code backend-config}, including the sections of the feature modules. */
-    static ObjectType backendWith(List<Key<?>> sections) {
+    /** Returns the keys for this machine's applications, including the sections of the feature modules. */
+    static List<Key<?>> backendWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(APPLICATION_CONFIG_DIR, ALLOWED_DIRS, SleepSchema.ALLOWED_UNITS));
         keys.addAll(sections);
-        keys.addAll(List.of(TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS));
-        return new ObjectType(true, keys);
+        keys.addAll(List.of(TUNNEL, APPLICATIONS));
+        return keys;
     }
 
     /**
@@ -246,7 +227,7 @@ public final class ScrimpSchema {
 
     public static ScrimpConfig toConfig(Values root, ConfigSchema schema) {
         Optional<Optional<HostPort>> admin = root.find(ADMIN_ADDRESS);
-        Values backend = root.need(BACKEND_CONFIG);
+        LoadBalancerConfig loadBalancer = LoadBalancerSchema.toConfig(root, schema.toRecords(Role.LOAD_BALANCER, root));
         return new ScrimpConfig(
                 role(root),
                 new ClusterConfig(
@@ -268,17 +249,17 @@ public final class ScrimpSchema {
                         admin.isPresent() && admin.get().isEmpty(),
                         root.find(ADMIN_TOKEN),
                         root.need(GENERATE_ADMIN_TOKEN)),
-                LoadBalancerSchema.toConfig(root, schema.toRecords(Role.LOAD_BALANCER, root)),
+                loadBalancer,
                 new BackendConfig(
-                        backend.find(APPLICATION_CONFIG_DIR),
-                        backend.need(ALLOWED_DIRS),
-                        backend.need(SleepSchema.ALLOWED_UNITS),
-                        backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
-                        backend.need(APPLICATIONS).stream()
+                        root.find(APPLICATION_CONFIG_DIR),
+                        root.need(ALLOWED_DIRS),
+                        root.need(SleepSchema.ALLOWED_UNITS),
+                        loadBalancer.timeouts().drain(),
+                        root.need(APPLICATIONS).stream()
                                 .flatMap(values -> ApplicationSchema.toConfigs(values, operatorDirs(root)).stream()
                                         .map(application -> application.withOrigin(originOf(values))))
                                 .toList(),
-                        backend.find(TUNNEL),
+                        root.find(TUNNEL),
                         schema.toRecords(Role.BACKEND, root)));
     }
 
@@ -287,7 +268,7 @@ public final class ScrimpSchema {
      * file, so these applications are not confined to {@code allowed-dirs}.
      */
     static AllowedDirs operatorDirs(Values root) {
-        return AllowedDirs.unrestricted(root.need(BACKEND_CONFIG).need(ALLOWED_DIRS));
+        return AllowedDirs.unrestricted(root.need(ALLOWED_DIRS));
     }
 
     /** Returns the origin of an application in the configuration file, in a flag or in an environment variable. */

@@ -68,15 +68,15 @@ public final class SecretChecks {
                     "is set without cluster-secret; rename this key to cluster-secret. A previous"
                             + " secret is needed only while you change secrets");
         }
-        if (!isClosed(root) && role.equals(Optional.of(Role.BACKEND))) {
-            root.find(ScrimpSchema.BACKEND_CONFIG)
-                    .filter(backend -> backend.is(ScrimpSchema.TUNNEL, mode -> mode != TunnelMode.OFF))
-                    .ifPresent(backend -> problems.add(
-                            backend,
-                            ScrimpSchema.TUNNEL,
-                            "needs cluster-secret or join-token, because otherwise anyone could pose as"
-                                    + " a load balancer and reach this machine through the tunnel; 'scrimp config secret'"
-                                    + " prints a secret for all members"));
+        if (!isClosed(root)
+                && role.equals(Optional.of(Role.BACKEND))
+                && root.is(ScrimpSchema.TUNNEL, mode -> mode != TunnelMode.OFF)) {
+            problems.add(
+                    root,
+                    ScrimpSchema.TUNNEL,
+                    "needs cluster-secret or join-token, because otherwise anyone could pose as"
+                            + " a load balancer and reach this machine through the tunnel; 'scrimp config secret'"
+                            + " prints a secret for all members");
         }
         if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {
             return;

@@ -16,7 +16,7 @@ import java.util.List;
 
 /**
  * Defines and validates the configuration keys for TLS on client connections. In this class, a parameter named {@code
- * balancer} is the parsed {@code load-balancer-config} section.
+ * balancer} is the whole parsed configuration.
  */
 public final class TlsSchema {
     private static final int HTTP_PORT = 80;
@@ -177,7 +177,7 @@ public final class TlsSchema {
     public static boolean answersPlainHttp(Values balancer) {
         return redirects(balancer)
                 || balancer.find(LoadBalancerSchema.STATIC_BACKENDS).orElse(List.of()).stream()
-                        .filter(backend -> !backend.is(ApplicationSchema.PROTOCOL, protocol -> !protocol.isHttp()))
+                        .filter(backend -> ApplicationSchema.protocol(backend).isHttp())
                         .anyMatch(
                                 backend -> backend.is(ApplicationSchema.LISTEN_PORT, port -> isPlain(balancer, port)));
     }

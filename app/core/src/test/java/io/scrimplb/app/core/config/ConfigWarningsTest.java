@@ -30,17 +30,17 @@ class ConfigWarningsTest {
     @ParameterizedTest
     @ValueSource(strings = {"0.0.0.0/0", "::/0", "128.0.0.0/1"})
     void warnsAboutTrustedProxiesWithPublicAddresses(String network) throws Exception {
-        assertThat(warnings(Loading.nothing().with("SCRIMP_LOAD_BALANCER_CONFIG_TRUSTED_PROXIES", network)))
+        assertThat(warnings(Loading.nothing().with("SCRIMP_TRUSTED_PROXIES", network)))
                 .singleElement()
                 .asString()
-                .startsWith("load-balancer-config.trusted-proxies: ")
+                .startsWith("trusted-proxies: ")
                 .contains("public addresses");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.0/8", "fc00::/7", "192.0.2.7", "private", "cloudflare,192.0.2.7"})
     void acceptsTrustedProxiesOfAPrivateNetwork(String network) throws Exception {
-        assertThat(warnings(Loading.nothing().with("SCRIMP_LOAD_BALANCER_CONFIG_TRUSTED_PROXIES", network)))
+        assertThat(warnings(Loading.nothing().with("SCRIMP_TRUSTED_PROXIES", network)))
                 .isEmpty();
     }
 
@@ -111,12 +111,12 @@ class ConfigWarningsTest {
                                 + ": every user of this machine can change this file, which is the configuration file; run"
                                 + " chmod o-w on the file",
                         chain + ": every user of this machine can change this file, which is"
-                                + " load-balancer-config.certificates[0].chain; run chmod o-w on the file",
+                                + " certificates[0].chain; run chmod o-w on the file",
                         key
                                 + ": every user of this machine can read this file, and it contains a private key; run chmod"
                                 + " o-r on the file",
                         apps + ": every user of this machine can change this file, which is"
-                                + " backend-config.application-config-dir; run chmod o-w on the file");
+                                + " application-config-dir; run chmod o-w on the file");
     }
 
     private static List<String> warnings(Loading loading) throws ConfigException {

@@ -173,7 +173,7 @@ final class ErrorPagesTest {
     @Test
     void parentsGetTimeoutsAndOwnPagesButLeaveCompressionToTheChild() throws Exception {
         ApplicationDefaults child = Loading.nothing()
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_ERROR_PAGES", "{\"503\": \"<p>common\"}")
+                .with("SCRIMP_ERROR_PAGES", "{\"503\": \"<p>common\"}")
                 .load()
                 .config()
                 .loadBalancer()

@@ -13,7 +13,6 @@ import io.scrimplb.app.agent.cli.MaintenanceCommand;
 import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.ConfigSection.Place;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.backend.BackendCore;
@@ -27,7 +26,7 @@ import picocli.CommandLine.Model.CommandSpec;
 public final class AgentModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
-        return List.of(new DockerSchema(Place.LOAD_BALANCER), new DockerSchema(Place.BACKEND));
+        return List.of(new DockerSchema());
     }
 
     @Override

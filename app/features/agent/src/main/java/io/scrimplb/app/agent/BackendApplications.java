@@ -73,8 +73,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
         Announcer announcer = hosted.announcer();
         announcer.everySecond(backend.context()::runChecks);
         backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
-        if (announcement().applications().isEmpty()
-                && DockerConfig.of(config, Role.BACKEND).isEmpty()) {
+        if (announcement().applications().isEmpty() && DockerConfig.of(config).isEmpty()) {
             // This is a normal state: on a new machine, the service starts before its applications are added.
             log.info("waiting for the first application; applications come from 'scrimp add', --app NAME=PORT,"
                     + " the key 'applications', or files in application-config-dir");

@@ -81,11 +81,12 @@ record ConfigCommands(CommandContext context) {
                 OptionSpec.builder("--query").hidden(true).type(String.class).build();
         spec.addOption(query);
         return CommandSpecs.runs(spec, () -> {
-            LoadedConfig config = context.loader().load(flags.request(Optional.empty()));
-            PrintWriter out = context.out();
             Optional<String> asked = CommandSpecs.value(query);
+            LoadedConfig config = context.loader().load(flags.request(asked.map(PackageQuery::roleOf)));
+            PrintWriter out = context.out();
+
             if (asked.isPresent()) {
-                out.println(new PackageQuery(config).answer(asked.get()));
+                out.println(new PackageQuery(config).engine());
                 return ExitCode.OK;
             }
             out.println(

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.membership.Role;
 import java.util.Optional;
 
 /**
@@ -11,23 +12,22 @@ import java.util.Optional;
  * value, so the scripts do not have to parse human-readable output.
  */
 record PackageQuery(LoadedConfig config) {
-    String answer(String name) {
+    /** Returns the role whose configuration a query is about. */
+    static Role roleOf(String name) {
         return switch (name) {
-            case "lb-engine" -> engine("load-balancer-config");
-            case "backend-engine" -> engine("backend-config");
+            case "lb-engine" -> Role.LOAD_BALANCER;
+            case "backend-engine" -> Role.BACKEND;
             default -> throw new CommandFailure(ExitCode.USAGE, "unknown query: " + name);
         };
     }
 
     /**
-     * Returns the Docker socket configured in the given section, or {@code default} if none is configured. Returns
-     * {@code off} if container discovery is disabled in that section.
+     * Returns the configured Docker socket, or {@code default} if none is configured. Returns
+     * {@code off} if container discovery is disabled.
      */
-    private String engine(String section) {
-        return configured(section + ".docker.enabled")
-                        .filter(Boolean::parseBoolean)
-                        .isPresent()
-                ? configured(section + ".docker.socket").orElse("default")
+    String engine() {
+        return configured("docker.enabled").filter(Boolean::parseBoolean).isPresent()
+                ? configured("docker.socket").orElse("default")
                 : "off";
     }
 

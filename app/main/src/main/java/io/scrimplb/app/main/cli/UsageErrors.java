@@ -21,7 +21,7 @@ final class UsageErrors implements IParameterExceptionHandler {
      * ...: hint}.
      */
     private static final String ADVICE = """
-            --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file
+            --cert --certificate --key --tls: name "certificates" in the configuration file
             --strip-prefix --rewrite: use 'scrimp add NAME --strip-prefix', or the filter "rewrite" with 'scrimp edit NAME'
             --spa --fallback: use 'scrimp add NAME --spa'
             --auth --basic-auth --password: use 'scrimp add NAME --password USER'

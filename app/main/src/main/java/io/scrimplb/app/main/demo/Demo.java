@@ -108,8 +108,7 @@ public final class Demo implements RunningRole {
         ObjectMapper json = new ObjectMapper();
         ObjectNode config = common(json, loopback);
         config.put("admin-address", loopback.getHostAddress() + ":" + adminPort);
-        config.putObject("load-balancer-config")
-                .put("balance", "round-robin")
+        config.put("balance", "round-robin")
                 // Use a fresh state directory, or the load balancer would look for the backends of the previous demo.
                 .put("state-dir", directory.resolve("state").toString());
         LoadBalancer loadBalancer = LoadBalancer.start(
@@ -125,12 +124,11 @@ public final class Demo implements RunningRole {
             parts.add(application);
             ObjectNode backend = common(json, loopback);
             backend.put("admin-address", "off");
-            backend.putObject("backend-config")
-                    .putArray("applications")
+            backend.putArray("applications")
                     .addObject()
                     .put("name", "hello")
                     .put("listen-port", port)
-                    .put("application-port", application.port());
+                    .put("port", application.port());
             parts.add(Backend.start(load(json, backend, name, Role.BACKEND)));
         }
         awaitRouted(loadBalancer);

@@ -184,7 +184,7 @@ public final class WarmUp implements AutoCloseable {
         if (commands.isPresent()) {
             Path applications = Files.createDirectory(directory.resolve("apps.d"));
             config.put("generate-admin-token", true);
-            config.putObject("backend-config").put("application-config-dir", applications.toString());
+            config.put("application-config-dir", applications.toString());
         }
         try (LoadBalancer loadBalancer = LoadBalancer.start(
                 loadBalancer(config, port), new ListenDefaults(loopback, tls ? freePort(loopback) : port, port))) {
@@ -205,13 +205,12 @@ public final class WarmUp implements AutoCloseable {
     /** Starts a backend that joins the cluster, and sends typical monitoring requests to the load balancer. */
     private void join(LoadBalancer loadBalancer, ObjectNode config, int port, Consumer<Path> commands)
             throws IOException, ConfigException, StartException {
-        config.putObject("backend-config")
-                .putArray("applications")
+        config.putArray("applications")
                 .addObject()
                 .put("name", "announced")
                 .put("listen-port", port)
                 .put("domains", "announced." + HOST)
-                .put("application-port", application.getLocalPort());
+                .put("port", application.getLocalPort());
         try (Backend backend = Backend.start(load(config, Role.BACKEND))) {
             long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
             while (loadBalancer.status().registry().served() < 2 && System.nanoTime() - end < 0) {
@@ -268,22 +267,22 @@ public final class WarmUp implements AutoCloseable {
     }
 
     private LoadedConfig loadBalancer(ObjectNode config, int port) throws IOException, ConfigException {
-        ObjectNode own = config.putObject("load-balancer-config");
-        own.put("state-dir", directory.resolve("state").toString());
-        own.putArray("static-backends")
+
+        config.put("state-dir", directory.resolve("state").toString());
+        config.putArray("static-backends")
                 .addObject()
                 .put("name", "warm-up")
-                .put("addresses", "127.0.0.1:" + application.getLocalPort())
+                .put("address", "127.0.0.1:" + application.getLocalPort())
                 .put("listen-port", port)
                 .put("domains", HOST);
         if (tls) {
             CertificateSpec certificate = SelfSignedCertificate.make(
                     "warm-up", HOST, HOST, Instant.now(), Instant.now().plus(Duration.ofDays(1)), none -> {});
-            own.put(
+            config.put(
                     "tls-chain-location",
                     Files.writeString(directory.resolve("chain.pem"), Pem.of(certificate.chain()))
                             .toString());
-            own.put(
+            config.put(
                     "tls-key-location",
                     Files.writeString(directory.resolve("key.pem"), Pem.of(certificate.key()))
                             .toString());

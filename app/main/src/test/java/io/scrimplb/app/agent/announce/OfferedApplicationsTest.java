@@ -47,14 +47,13 @@ final class OfferedApplicationsTest {
         assumeModules(FILES);
         int port = add("site", "\"files\": \"" + directory + "\"").get(0).applicationPort();
 
-        assertThat(add("thief", "\"application-port\": " + port))
+        assertThat(add("thief", "\"port\": " + port))
                 .extracting(Application::name)
                 .containsExactly("site");
         assertThat(announcement.problems())
                 .extracting(Problem::message)
-                .anyMatch(message ->
-                        message.contains("thief is skipped") && message.contains("application-port is " + port));
-        assertThat(add("thief", "\"application-port\": 80")).hasSize(2);
+                .anyMatch(message -> message.contains("thief is skipped") && message.contains("port is " + port));
+        assertThat(add("thief", "\"port\": 80")).hasSize(2);
     }
 
     private List<Application> add(String name, String target) throws IOException {

@@ -32,25 +32,25 @@ class BadInputTest {
                         "1:2 bind_address: unknown key (did you mean \"bind-address\"?)"),
                 arguments(
                         "{\n  \"load-balancer-config\": {\n    \"push-perod\": \"5s\"\n  }\n}",
-                        "3:5 load-balancer-config.push-perod: unknown key (did you mean \"push-period\"?)"),
+                        "3:5 push-perod: unknown key (did you mean \"push-period\"?)"),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"frobnicate\": 1}}}",
-                        "1:38 load-balancer-config.limits.frobnicate: unknown key; use one of header-bytes,"
+                        "1:38 limits.frobnicate: unknown key; use one of header-bytes,"
                                 + " header-count, connections, connections-per-client, min-data-rate, memory"),
                 arguments(
                         "{\"load-balancer-config\": {\"filters\": [{\"headers\": {\"request\": {\"set\": {\"Host\":"
                                 + " \"a\"}}}}]}}",
-                        "1:72 load-balancer-config.filters[0].headers.request.set.Host: the proxy writes the header"
+                        "1:72 filters[0].headers.request.set.Host: the proxy writes the header"
                                 + " Host automatically; remove this header from the configuration"),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"name\": \"a\", \"application-port\": 1,"
                                 + " \"protocol\": \"tcp\", \"listen-port\": 2, \"rate-limit\": {\"requests\": 1}}]}}",
-                        "1:126 backend-config.applications[0].rate-limit: works only with HTTP, not with protocol tcp"
+                        "1:126 applications[0].rate-limit: works only with HTTP, not with protocol tcp"
                                 + " or tls; remove it"),
                 arguments(
                         "{\"load-balancer-config\": {\"filters\": [{\"headers\": {\"response\": {\"add\": {\"A\": \""
                                 + "x".repeat(4096) + "\"}}}}]}}",
-                        "1:39 load-balancer-config.filters[0]: the headers that this filter writes are longer than 4 KiB"),
+                        "1:39 filters[0]: the headers that this filter writes are longer than 4 KiB"),
                 arguments(
                         "{\"bind-address\": \"203.0.113.7\", \"provider\": \"dummy\"}",
                         "1:18 bind-address: 203.0.113.7 is a public address, and without a cluster secret anybody"
@@ -140,98 +140,88 @@ class BadInputTest {
                                 + " 127.0.0.1"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-period\": \"5\"}}",
-                        "1:42 load-balancer-config.push-period: must be a duration with a unit, such as 500ms, 5s,"
+                        "1:42 push-period: must be a duration with a unit, such as 500ms, 5s,"
                                 + " 1m30s or 1h, not \"5\""),
                 arguments(
                         "{\"load-balancer-config\": {\"push-period\": \"10ms\"}}",
-                        "1:42 load-balancer-config.push-period: must be 1s to 1d, not 10ms"),
+                        "1:42 push-period: must be 1s to 1d, not 10ms"),
                 arguments(
                         "{\"load-balancer-config\": {\"balance\": \"rond-robin\"}}",
-                        "1:38 load-balancer-config.balance.policy: unknown policy \"rond-robin\" (did you mean"
-                                + " \"round-robin\"?)"),
+                        "1:38 balance.policy: unknown policy \"rond-robin\" (did you mean" + " \"round-robin\"?)"),
                 arguments(
                         "{\"load-balancer-config\": {\"transport\": \"io-uring\"}}",
-                        "1:40 load-balancer-config.transport: unknown transport \"io-uring\" (did you mean"
-                                + " \"io_uring\"?)"),
+                        "1:40 transport: unknown transport \"io-uring\"; use one of auto, epoll, nio"),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"header-bytes\": \"1g\"}}}",
-                        "1:54 load-balancer-config.limits.header-bytes: must be 1k to 256k, not 1g"),
+                        "1:54 limits.header-bytes: must be 1k to 256k, not 1g"),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"header-bytes\": \"many\"}}}",
-                        "1:54 load-balancer-config.limits.header-bytes: must be a size such as 64k, 10m or 1g, not"
-                                + " \"many\""),
+                        "1:54 limits.header-bytes: must be a size such as 64k, 10m or 1g, not" + " \"many\""),
                 arguments(
                         "{\"load-balancer-config\": {\"limits\": {\"connections\": 0}}}",
-                        "1:53 load-balancer-config.limits.connections: must be a number from 1 to 10000000, not \"0\""),
+                        "1:53 limits.connections: must be a number from 1 to 10000000, not \"0\""),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-listen-ports\": [\"9000-8000\"]}}",
-                        "1:52 load-balancer-config.allowed-listen-ports[0]: the range \"9000-8000\" ends before it"
+                        "1:52 allowed-listen-ports[0]: the range \"9000-8000\" ends before it"
                                 + " starts; write 8000-9000"),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-listen-ports\": []}}",
-                        "1:51 load-balancer-config.allowed-listen-ports: is empty, so no application could be"
-                                + " reached; remove the key to allow 80, 443 and 8000-8999"),
+                        "1:51 allowed-listen-ports: is empty, so no application could be reached; list some ports, or remove the key"),
                 arguments(
                         "{\"load-balancer-config\": {\"allowed-domains\": [\"*\"]}}",
-                        "1:47 load-balancer-config.allowed-domains[0]: \"*\" is not a domain; leave the list empty to"
-                                + " allow any host"),
+                        "1:47 allowed-domains[0]: \"*\" is not a domain; leave the list empty to" + " allow any host"),
                 arguments(
                         "{\"load-balancer-config\": {\"trusted-proxies\": [\"10.0.0.0/33\"]}}",
-                        "1:47 load-balancer-config.trusted-proxies[0]: must be a network such as"
+                        "1:47 trusted-proxies[0]: must be a network such as"
                                 + " 10.0.0.0/8 or fd00::/8, or the preset 'cloudflare' or 'private', not"
                                 + " \"10.0.0.0/33\""),
                 arguments(
                         "{\"load-balancer-config\": {\"tls-chain-location\": \"/c.pem\"}}",
-                        "1:49 load-balancer-config.tls-chain-location: is set without tls-key-location; a certificate"
-                                + " needs both"),
+                        "1:49 tls-chain-location: is set without tls-key-location; a certificate" + " needs both"),
                 arguments(
                         "{\"load-balancer-config\": {\"certificates\": {\"chain\": \"a\"}}}",
-                        "1:43 load-balancer-config.certificates: expected a list of certificates [ … ], not an object"),
+                        "1:43 certificates: expected a list of certificates [ … ], not an object"),
                 arguments(
                         "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\":"
                                 + " [\"10.0.0.7\"]}]}}",
-                        "1:75 load-balancer-config.static-backends[0].address[0]: must be host:port such as"
+                        "1:75 static-backends[0].address[0]: must be host:port such as"
                                 + " 10.0.0.7:8080 or [fd00::7]:8080, not \"10.0.0.7\""),
                 arguments(
                         "{\"load-balancer-config\": {\"static-backends\": [{\"name\": \"a\", \"addresses\": []}]}}",
-                        "1:74 load-balancer-config.static-backends[0].address: must contain at least one address, without duplicates"),
+                        "1:74 static-backends[0].address: must contain at least one address, without duplicates"),
                 arguments(
                         "{\"load-balancer-config\": []}",
-                        "1:26 load-balancer-config: expected an object { … }, not a list"),
+                        "1:26: load-balancer-config: expected an object { … }, not a list"),
                 arguments(
                         "{\"load-balancer-config\": {\"push-jitter\": \"1s\", \"jitter\": \"2s\"}}",
-                        "1:48 load-balancer-config.jitter: is an alias of another key that is also set; keep only"
-                                + " \"push-jitter\""),
+                        "1:48 jitter: is an alias of another key that is also set; keep only" + " \"push-jitter\""),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"application-port\": 1}]}}",
-                        "1:38 backend-config.applications[0].name: is required"),
+                        "1:38 applications[0].name: is required"),
                 arguments(
                         app("\"protocol\": \"htp\""),
-                        "1:87 backend-config.applications[0].protocol: unknown protocol \"htp\" (did you mean"
-                                + " \"http\"?)"),
+                        "1:87 applications[0].protocol: unknown protocol \"htp\" (did you mean" + " \"http\"?)"),
                 arguments(
                         app("\"protocol\": \"tcp\""),
-                        "1:87 backend-config.applications[0].listen-port: is required with protocol tcp, because"
+                        "1:87 applications[0].listen-port: is required with protocol tcp, because"
                                 + " TCP applications are distinguished only by their port"),
                 arguments(
-                        app("\"paths\": [\"blog\"]"),
-                        "1:85 backend-config.applications[0].paths[0]: must start with /, not \"blog\""),
+                        app("\"paths\": [\"blog\"]"), "1:85 applications[0].paths[0]: must start with /, not \"blog\""),
                 arguments(
                         app("\"domains\": [\"http://a\"]"),
-                        "1:87 backend-config.applications[0].domains[0]: must be a domain such as www.example.com or"
+                        "1:87 applications[0].domains[0]: must be a domain such as www.example.com or"
                                 + " *.example.com, not \"http://a\"; leave out scheme, port and path"),
                 arguments(
                         app("\"weight\": 1001"),
-                        "1:85 backend-config.applications[0].weight: must be a number from 0 to 1000, not \"1001\""),
+                        "1:85 applications[0].weight: must be a number from 0 to 1000, not \"1001\""),
                 arguments(
                         app("\"resources\": {\"cpu\": 0}"),
-                        "1:96 backend-config.applications[0].resources.cpu: must be a number of cores above 0, such as"
-                                + " 0.5, not \"0\""),
+                        "1:75 applications[0].resources: unknown key; remove it; it never had an effect"),
                 arguments(
                         "{\"backend-config\": {\"applications\": [\n"
                                 + "{\"name\": \"a\", \"application-port\": 1},\n"
                                 + "{\"name\": \"a\", \"application-port\": 1}]}}",
-                        "3:10 backend-config.applications[1].name: \"a\" is already the name of the application at"
+                        "3:10 applications[1].name: \"a\" is already the name of the application at"
                                 + " scrimp.json:2:10; rename one of the two. To balance requests between them, give"
                                 + " both the same routes and different addresses"),
                 arguments("[]", "1:1: expected an object { … }, not a list"),
@@ -258,7 +248,7 @@ class BadInputTest {
                 arguments("port: 1\nport: 2\n", "2:1 port: duplicate key; it is already set at scrimp.yaml:1:1"),
                 arguments(
                         "load-balancer-config:\n  timeouts:\n    drain: soon\n",
-                        "3:12 load-balancer-config.timeouts.drain: must be a duration with a unit, such as 500ms, 5s,"
+                        "3:12 timeouts.drain: must be a duration with a unit, such as 500ms, 5s,"
                                 + " 1m30s or 1h, not \"soon\""),
                 arguments(
                         "cluster-name: *other\n",

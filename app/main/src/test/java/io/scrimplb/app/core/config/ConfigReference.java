@@ -2,7 +2,6 @@ package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
-import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.core.process.GeneratedPage;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.Key;
@@ -10,7 +9,6 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
-import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,11 +21,11 @@ final class ConfigReference {
     private static final String HEAD = GeneratedPage.head("Configuration reference", "the code") + """
             `scrimp config validate -c FILE` checks a file. `scrimp config show` prints each value and where it comes from.
 
-            Begin with the keys of an [application](#application) and of the [load balancer](#load-balancer-config). The [top level](#top-level) \
-            is about the cluster. On a single machine, you can skip [Larger fleets](#larger-fleets).
+            Begin with the keys of an [application](#application) and of the [configuration file](#configuration-file). \
+            On a single machine, you can skip [Cluster](#cluster) and [Larger fleets](#larger-fleets).
 
             An environment variable can set each key outside of lists: `SCRIMP_` and its path in upper case, with `_` for `-` and `.`, such as \
-            `SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL`. Append `_FILE` to the name to read the value from a file. Flags override variables, and \
+            `SCRIMP_ACME_EMAIL`. Append `_FILE` to the name to read the value from a file. Flags override variables, and \
             variables override the file.
             """;
 
@@ -50,41 +48,37 @@ final class ConfigReference {
     private void application() {
         List<Key<?>> own = new ArrayList<>(ApplicationSchema.APPLICATION.keys());
         own.removeAll(SettingsSchema.OWN);
-        own.remove(ApplicationSchema.RESOURCES);
-        own.addAll(List.of(TimeoutSchema.OWN_TIMEOUTS, SettingsSchema.OWN_FILTERS));
+        own.addAll(SettingsSchema.OWN.stream()
+                .filter(key -> SettingsSchema.DEFAULTS.stream().noneMatch(other -> other.matches(key.name())))
+                .toList());
+        own.add(SettingsSchema.OWN_FILTERS);
         List<Key<?>> settings = new ArrayList<>(SettingsSchema.DEFAULTS);
         settings.remove(SettingsSchema.FILTERS);
-        table("application", "An entry of `backend-config.applications`, or a file in `application-config-dir`.", own);
+        table("application", "An entry of `applications`, or a file in `application-config-dir`.", own);
         table(
                 "Settings of applications",
-                "An application can have these keys too. In `load-balancer-config`, they are the defaults of all applications.",
+                "An application can have these keys too. In the configuration file, they are the defaults of all applications.",
                 settings);
         below("application.", own);
         below("application.", settings);
     }
 
     private void loadBalancer() {
-        List<Key<?>> keys =
-                new ArrayList<>(LoadBalancerSchema.with(ScrimpModules.schema().sections(Role.LOAD_BALANCER))
-                        .keys());
+        List<Key<?>> keys = new ArrayList<>(ScrimpModules.schema().root().keys());
+        keys.removeAll(ScrimpSchema.MEMBER);
         keys.removeAll(LoadBalancerSchema.IGNORED);
         keys.removeIf(key -> SettingsSchema.DEFAULTS.contains(key) && !key.equals(SettingsSchema.FILTERS));
         table(
-                "load-balancer-config",
+                "Configuration file",
                 "It can also have the [settings of applications](#settings-of-applications).",
                 keys);
         below(
-                "load-balancer-config.",
-                keys.stream().filter(key -> !LARGER_FLEETS.contains(key.name())).toList());
-        below(
                 "",
-                ScrimpModules.schema().root().keys().stream()
-                        .filter(key -> key.name().equals(ScrimpSchema.BACKEND_CONFIG.name()))
-                        .toList());
-        table("Top level", "", ScrimpModules.schema().root().keys());
+                keys.stream().filter(key -> !LARGER_FLEETS.contains(key.name())).toList());
+        table("Cluster", "These keys also stand at the top level of the configuration file.", ScrimpSchema.MEMBER);
         page.append("\n# Larger fleets\n");
         below(
-                "load-balancer-config.",
+                "",
                 keys.stream().filter(key -> LARGER_FLEETS.contains(key.name())).toList());
         ProviderSchema.all().forEach((name, type) -> table("provider-config of " + name, "", type.keys()));
     }
@@ -98,7 +92,7 @@ final class ConfigReference {
                 inner.removeAll(ApplicationSchema.APPLICATION.keys());
                 table(
                         title,
-                        "The keys of an [application](#application), without `application-port`, `sleep-after` and `unit`, and these:",
+                        "The keys of an [application](#application), without `port`, `sleep-after` and `unit`, and these:",
                         inner);
             } else if (titles.containsKey(inner)) {
                 String earlier = titles.get(inner);
@@ -131,10 +125,9 @@ final class ConfigReference {
     }
 
     private void row(Key<?> key) {
-        page.append("| `%s`%s | %s | %s | %s |\n"
+        page.append("| `%s` | %s | %s | %s |\n"
                 .formatted(
                         key.name(),
-                        key.aliases().isEmpty() ? "" : " (also `" + String.join("`, `", key.aliases()) + "`)",
                         ((key.type() instanceof ListType<?> ? "list of " : "")
                                         + key.type().label())
                                 .replace("|", "\\|"),

@@ -26,8 +26,7 @@ final class ConfigReferenceTest {
     void theReferencePageHasEveryKeyWithAnEffect() {
         String page = ConfigReference.markdown();
 
-        assertThat(paths(ScrimpModules.schema().root().keys())
-                        .filter(path -> !path.matches(".*(generator|resources).*")))
+        assertThat(paths(ScrimpModules.schema().root().keys()).filter(path -> !path.contains("generator")))
                 .allSatisfy(path -> assertThat(page).contains("`" + path.substring(path.lastIndexOf('.') + 1) + "`"));
     }
 
@@ -36,7 +35,7 @@ final class ConfigReferenceTest {
         for (Key<?> key : keys) {
             String path = "." + key.name();
             paths.add(path);
-            key.aliases().forEach(alias -> paths.add("." + alias));
+
             // The filters of all places have one type, so one place is enough.
             if (!key.equals(SettingsSchema.OWN_FILTERS)) {
                 paths(ConfigReference.keysOf(key)).forEach(inner -> paths.add(path + inner));

@@ -103,7 +103,7 @@ final class DocumentationTest {
                             .isEmpty();
                     assertThat(APPLICATIONS.validate(json)).as(example).isEmpty();
                 } else if (!json.has("services") && !json.has("scrape_configs")) {
-                    Role role = json.has("backend-config") ? Role.BACKEND : Role.LOAD_BALANCER;
+                    Role role = json.has("join-token") ? Role.BACKEND : Role.LOAD_BALANCER;
                     assertThat(LOADING.text(directory, "example." + format, text)
                                     .as(role)
                                     .load())
@@ -119,7 +119,7 @@ final class DocumentationTest {
     void theSchemaMarksAnUnknownKeyAndAFileMayNameIt(@TempDir Path directory) throws Exception {
         assertThat(APPLICATIONS.validate(JSON.readTree("{\"name\": \"a\", \"filters\": [{\"alow\": \"::1\"}]}")))
                 .isNotEmpty();
-        assertThat(CONFIGURATION.validate(JSON.readTree("{\"load-balancer-config\": {\"acme\": {\"mail\": 1}}}")))
+        assertThat(CONFIGURATION.validate(JSON.readTree("{\"acme\": {\"mail\": 1}}")))
                 .isNotEmpty();
 
         String named = "{\"$schema\": \"scrimp.schema.json\"}";

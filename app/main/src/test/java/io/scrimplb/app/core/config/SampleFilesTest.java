@@ -54,9 +54,8 @@ class SampleFilesTest {
         assertThat(loaded.config().loadBalancer().tls().certificates())
                 .containsExactly(new TlsConfig.Certificate(Path.of("/etc/ssl/chain.pem"), Path.of("/etc/ssl/key.pem")));
         assertThat(loaded.warnings())
-                .containsOnlyOnce(
-                        "load-balancer-config: generator, generator-target, generator-stdout have no effect, because"
-                                + " this version does not use nginx; remove them");
+                .containsOnlyOnce("generator, generator-target, generator-stdout have no effect, because"
+                        + " this version does not use nginx; remove them");
     }
 
     @Test
@@ -190,18 +189,6 @@ class SampleFilesTest {
     }
 
     @Test
-    void warnsAboutKeysWithoutEffect() throws Exception {
-        LoadedConfig loaded = LOADING.of(Loading.sample("contract.json"))
-                .with("SCRIMP_SECRET", SECRET)
-                .with("EXAMPLE_JOIN_TOKEN", TOKEN)
-                .load();
-
-        assertThat(loaded.warnings())
-                .extracting(warning -> warning.substring(0, warning.indexOf(' ')))
-                .containsExactly("backend-config.applications[0].resources");
-    }
-
-    @Test
     void masksSecretsAndTellsTheirOrigin() throws Exception {
         LoadedConfig loaded = LOADING.of(Loading.sample("contract.json"))
                 .with("SCRIMP_SECRET", SECRET)
@@ -225,7 +212,7 @@ class SampleFilesTest {
         assertThat(config.cluster().bindAddress()).isEmpty();
         assertThat(config.seedSource().provider()).isEqualTo("dummy");
         assertThat(config.admin().addressFor(Role.LOAD_BALANCER)).contains(new HostPort("127.0.0.1", 9494));
-        assertThat(config.loadBalancer().allowedListenPorts()).hasToString("[80, 443, 8000-8999]");
+        assertThat(config.loadBalancer().allowedListenPorts()).isEmpty();
         assertThat(config.loadBalancer().limitSpec()).isEqualTo(LimitSpec.defaults());
         assertThat(config.loadBalancer().timeouts().toSpec()).isEqualTo(TimeoutSpec.defaults());
         assertThat(config.loadBalancer()

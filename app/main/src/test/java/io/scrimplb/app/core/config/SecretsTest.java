@@ -369,7 +369,7 @@ class SecretsTest {
     @Test
     void aTunnelToParentsNeedsASecretOrAToken() throws Exception {
         assumeModules(FLEET);
-        String parents = "SCRIMP_LOAD_BALANCER_CONFIG_PARENTS_";
+        String parents = "SCRIMP_PARENTS_";
         Loading loading = backend()
                 .with(parents + "PROVIDER", "manual")
                 .with(parents + "PROVIDER_CONFIG_IP", "10.0.0.1")

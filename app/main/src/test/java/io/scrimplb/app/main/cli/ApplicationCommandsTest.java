@@ -268,7 +268,7 @@ class ApplicationCommandsTest {
                   filters:
                     # Only this machine.
                     - allow: 127.0.0.1
-                    - headers: {response: {set: {X-Frame-Options: DENY}}}
+                  header: "X-Frame-Options: DENY"
                 """.formatted(wiki));
     }
 
@@ -285,8 +285,11 @@ class ApplicationCommandsTest {
                     .startsWith("0 ");
         }
 
-        assertThat(apps.resolve("reverse.yaml"))
-                .hasContent(Files.readString(apps.resolve("forward.yaml")).replace("forward", "reverse"));
+        assertThat(Files.readAllLines(apps.resolve("reverse.yaml")))
+                .containsExactlyInAnyOrderElementsOf(Files.readString(apps.resolve("forward.yaml"))
+                        .replace("forward", "reverse")
+                        .lines()
+                        .toList());
     }
 
     @Test
@@ -570,12 +573,14 @@ class ApplicationCommandsTest {
     @Test
     void addDoesNotReplaceTheFiltersOfOneEntryWithThoseOfAnother() throws Exception {
         String text = """
-                - {port: 1, domains: b.test}
+                - {port: 1, domains: b.test, filters: [{allow: 192.0.2.2}]}
                 - {port: 2, domains: b.test, filters: [{allow: 192.0.2.1}]}
                 """;
         Path shop = Files.writeString(apps.resolve("shop.yaml"), text);
 
-        assertThat(scrimp("add", "shop", "--header", "A: b")).startsWith("1 ").contains("different values for filters");
+        assertThat(scrimp("add", "shop", "--allow", "192.0.2.3"))
+                .startsWith("1 ")
+                .contains("different values for filters");
 
         assertThat(shop).hasContent(text);
     }

@@ -279,8 +279,7 @@ class CommandLineTest {
         assertThat(out.toString().lines().filter(line -> !line.contains("every user of this machine")))
                 .containsExactly(
                         file + ": ok",
-                        "note: load-balancer-config: generator have no effect, because this version does not use nginx;"
-                                + " remove them");
+                        "note: generator have no effect, because this version does not use nginx;" + " remove them");
     }
 
     @Test
@@ -296,11 +295,10 @@ class CommandLineTest {
         assertThat(err.toString().lines())
                 .containsExactly(
                         file
-                                + ":1:54 load-balancer-config.certificates[0].chain: /nope.pem: no such file; check the path"
+                                + ":1:54 certificates[0].chain: /nope.pem: no such file; check the path"
                                 + " (relative paths start at the working directory)",
-                        file + ":1:74 load-balancer-config.certificates[0].key: " + shortened(directory)
-                                + ": is a directory, not a file",
-                        bad + ":1:1 application-port: is required");
+                        file + ":1:74 certificates[0].key: " + shortened(directory) + ": is a directory, not a file",
+                        bad + ":1:1 port: is required");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -365,7 +363,7 @@ class CommandLineTest {
                 .startsWith("# file: " + file)
                 .contains("\nport = 9990  # environment SCRIMP_PORT\n")
                 .contains("\ncluster-secret = ********  # " + file + ":1:20\n")
-                .contains("\nbackend-config.applications[0].name = a  # --app\n")
+                .contains("\napplications[0].name = a  # --app\n")
                 .contains("\nresolver = auto  # default\n")
                 .doesNotContain("sesame");
     }

@@ -59,10 +59,9 @@ class ConfigSetCommandTest {
 
         assertThat(shown())
                 .contains(
-                        "load-balancer-config.acme.email = me@example.com  # " + file,
-                        "load-balancer-config.acme.agree-to-terms = true",
-                        "load-balancer-config.docker.enabled = true")
-                .doesNotContain("backend-config.docker.enabled = true");
+                        "acme.email = me@example.com  # " + file,
+                        "acme.agree-to-terms = true",
+                        "docker.enabled = true");
         assertThat(file).content().contains("// First comment", "// Second comment");
         assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-r-----"));
         assertThat(directory.toFile().list()).containsExactly("scrimp.json");
@@ -91,7 +90,7 @@ class ConfigSetCommandTest {
 
         assertThat(run("config set lb --no-docker")).isZero();
 
-        assertThat(shown()).contains("load-balancer-config.docker.enabled = false");
+        assertThat(shown()).contains("docker.enabled = false");
     }
 
     @Test
@@ -109,7 +108,7 @@ class ConfigSetCommandTest {
     @CsvSource({
         "lb --docker caddy, 3, --docker",
         "lb --join 10.0.0.1, 3, would be replaced by --join HOST",
-        "lb --acme new@example.com, 3, SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL",
+        "lb --acme new@example.com, 3, SCRIMP_ACME_EMAIL",
         "lb --join scrimp-invite-abc, 2, only once",
         "backend --acme me@example.com, 2, applies only to a load balancer",
         "lb, 2, nothing to save",
@@ -118,8 +117,8 @@ class ConfigSetCommandTest {
     void leavesTheFileAloneIfAFlagCannotBeSaved(String arguments, int exitCode, String message) throws IOException {
         String text = "provider: file\nprovider-config: {path: /var/lib/seeds.json}\n";
         write("scrimp.yaml", text);
-        environment.put("SCRIMP_LOAD_BALANCER_CONFIG_ACME_EMAIL", "old@example.com");
-        environment.put("SCRIMP_LOAD_BALANCER_CONFIG_ACME_AGREE_TO_TERMS", "true");
+        environment.put("SCRIMP_ACME_EMAIL", "old@example.com");
+        environment.put("SCRIMP_ACME_AGREE_TO_TERMS", "true");
 
         assertThat(run("config set " + arguments)).isEqualTo(exitCode);
 

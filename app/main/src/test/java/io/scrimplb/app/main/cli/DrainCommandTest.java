@@ -83,7 +83,7 @@ class DrainCommandTest {
 
     @Test
     void anOpenWebSocketFailsTheWaitOnlyOnRequest() {
-        environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "100ms");
+        environment.put("SCRIMP_TIMEOUTS_DRAIN", "100ms");
         run("blog");
         var socket = new ApplicationUsage.OfEndpoint("3000", ApplicationUsage.EndpointRole.SERVING, true, 0, 1);
         tracker.progressed(
@@ -102,7 +102,7 @@ class DrainCommandTest {
 
     @Test
     void saysWhatIsInFlightWhenTheTimeIsUp() {
-        environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "300ms");
+        environment.put("SCRIMP_TIMEOUTS_DRAIN", "300ms");
         run();
         answer(Map.of("blog", 2, "shop", 1));
 
@@ -114,7 +114,7 @@ class DrainCommandTest {
 
     @Test
     void doesNotTakeSilenceForAnAnswer() {
-        environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "100ms");
+        environment.put("SCRIMP_TIMEOUTS_DRAIN", "100ms");
 
         assertThat(run("--wait")).isEqualTo(1);
         assertThat(err.toString()).startsWith("scrimp: no response from lb1, so requests may still be in flight");
@@ -126,7 +126,7 @@ class DrainCommandTest {
 
     @Test
     void doesNotSayDrainedWhileALoadBalancerIsCutOff() {
-        environment.put("SCRIMP_BACKEND_CONFIG_TIMEOUTS_DRAIN", "100ms");
+        environment.put("SCRIMP_TIMEOUTS_DRAIN", "100ms");
         run();
         tracker.progressed(
                 LB, new DrainProgress(asked.orElseThrow().number(), Map.of(), Set.of(), List.of("lb2"), Map.of()));

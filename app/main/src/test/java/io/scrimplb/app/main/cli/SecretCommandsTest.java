@@ -170,7 +170,7 @@ class SecretCommandsTest {
     @Test
     void aTokenNeedsASecret() {
         // The default directory may hold the secret of a load balancer that has run on this machine.
-        environment.put("SCRIMP_LOAD_BALANCER_CONFIG_STATE_DIR", directory.toString());
+        environment.put("SCRIMP_STATE_DIR", directory.toString());
 
         assertThat(run("token", "create")).isEqualTo(3);
         assertThat(err.toString().lines())

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.application;
 
+import io.scrimplb.proxy.spec.LocalContent;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -8,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.Stream;
 
 /**
  * A directory or Unix socket that this process serves as an application. The file system path is never announced to
@@ -89,8 +89,10 @@ public sealed interface LocalTarget {
 
         @Override
         public ApplicationOptions.Content content() {
-            return new ApplicationOptions.Content(
-                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList(), null, php.isPresent());
+            List<String> substitutes = new ArrayList<>(index);
+            fallback.ifPresent(substitutes::add);
+            substitutes.add(LocalContent.PAGE_SUFFIX);
+            return new ApplicationOptions.Content(idOf(dir), substitutes, null, php.isPresent());
         }
     }
 

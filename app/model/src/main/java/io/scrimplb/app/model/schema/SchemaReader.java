@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 
 /**
  * Converts a document to values: applies defaults, collects all problems, and lists the effective values in the order
@@ -28,6 +29,9 @@ public final class SchemaReader {
 
     /** Longer values, such as error pages, are truncated for display. */
     private static final int MAX_SHOWN_CHARS = 4096;
+
+    /** An error message lists no more valid keys than this. */
+    private static final int MAX_LISTED_KEYS = 25;
 
     private final ProblemList problems;
     private final TypeChoice types;
@@ -88,7 +92,11 @@ public final class SchemaReader {
 
     private void member(Key<?> key, ValueType<?> type, Optional<ConfigNode> written, Values values) {
         String path = values.path(key);
-        if (written.isPresent()) {
+        if (written.filter(SchemaReader::isNull).isPresent()) {
+            // A security setting was left blank, perhaps by a template. Treating it as absent could give everyone
+            // access, so it counts as written and invalid.
+            problems.add(written.get().origin(), path, ScalarTypes.EMPTY);
+        } else if (written.isPresent()) {
             convert(type, key.secret(), written.get(), path).ifPresent(value -> values.put(key, value));
         } else if (type instanceof ObjectType object && key.defaultText().isEmpty()) {
             if (object.implied()) {
@@ -262,19 +270,29 @@ public final class SchemaReader {
                     problems.add(entry.keyOrigin(), path, "unknown key");
                     return;
                 }
-                String hint = Suggestion.advice(written)
+                BinaryOperator<String> syntax = entry.keyOrigin() instanceof ValueOrigin.Container
+                        ? (key, value) -> Values.join(path, key) + "=" + value
+                        : (key, value) -> "'" + key + ": " + value + "'";
+                String hint = Suggestion.adviceAmong(written, known, syntax)
                         .map(advice -> "; " + advice)
                         .orElseGet(() -> Suggestion.hint(written, known));
-                String all = known.isEmpty() ? "; this object has no keys" : "; use one of " + String.join(", ", known);
+
                 problems.add(
                         entry.keyOrigin(),
                         Values.join(path, QuotedText.line(written)),
-                        "unknown key" + (hint.isEmpty() ? all : hint));
+                        "unknown key" + (hint.isEmpty() ? listed(known) : hint));
             }
         });
     }
 
-    /** Finds a key by its name or an alias. A null value is treated as absent, so that the default applies. */
+    private static String listed(List<String> keys) {
+        if (keys.size() > MAX_LISTED_KEYS) {
+            return "; the configuration reference lists all keys";
+        }
+        return keys.isEmpty() ? "; this object has no keys" : "; use one of " + String.join(", ", keys);
+    }
+
+    /** Finds a key by its name or an alias. A null value is treated as absent, unless the key protects. */
     private Optional<ConfigNode> find(Key<?> key, Mapping mapping, String path) {
         Optional<ConfigNode> found = Optional.empty();
         for (Map.Entry<String, ConfigNode.Entry> entry : mapping.entries().entrySet()) {
@@ -289,12 +307,7 @@ public final class SchemaReader {
                         "is an alias of another key that is also set; keep only \"" + key.name() + "\"");
             }
             ConfigNode value = entry.getValue().value();
-            boolean isNull = value instanceof Scalar scalar && scalar.kind() == Kind.NULL;
-            if (isNull && key.protects()) {
-                // A security setting was left blank, perhaps by a template. Treating it as absent could give everyone
-                // access, so report an error.
-                problems.add(value.origin(), writtenPath, ScalarTypes.EMPTY);
-            } else if (!isNull) {
+            if (!isNull(value) || key.protects()) {
                 found = Optional.of(value);
             }
         }
@@ -303,5 +316,9 @@ public final class SchemaReader {
 
     private static boolean isReported(ConfigNode node) {
         return node instanceof Scalar scalar && scalar.kind() == Kind.REPORTED;
+    }
+
+    private static boolean isNull(ConfigNode node) {
+        return node instanceof Scalar scalar && scalar.kind() == Kind.NULL;
     }
 }

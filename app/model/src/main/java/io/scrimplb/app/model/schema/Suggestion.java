@@ -4,6 +4,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 
 /** Suggests the most likely correction for a misspelt word. */
 public final class Suggestion {
@@ -16,20 +17,21 @@ public final class Suggestion {
      * Advice for common wrong keys, such as keys from other proxies. Each line has the form {@code key1 key2: advice}.
      */
     private static final String ADVICE = """
-        redir redirect return: use "respond" in an entry of "filters"
-        handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"; its "path": "/" strips the prefix
+        redir return: use "respond" in an entry of "filters", or "redirect" of the application
+            handle_path strip_prefix stripPrefix stripprefix: use "strip-prefix" of the application
+            resources: remove it; it never had an effect
         file_server: use "files"
         root alias: use "dir" in "files"
         try_files: use "fallback" in "files"
         browse autoindex: use "listing" in "files"
         php_fastcgi fastcgi_pass: use "php" in "files"
         encode gzip: use "compress"
-        reverse_proxy proxy_pass: use "application-port"
-        basic_auth basicauth basicAuth auth_basic: use "auth" with "users" in an entry of "filters"
-        forward_auth forwardAuth auth_request: use "logins" of the load balancer, and "auth" in an entry of "filters"
+        reverse_proxy proxy_pass: use "port" or "address"
+        basic_auth basicauth basicAuth auth_basic: use "password"
+        forward_auth forwardAuth auth_request: use "logins" of the load balancer, and "login" of the application
         issuer client-id client-secret: it belongs in "oidc" of an entry of "logins"
         redirect-uri redirect_uri redirect-url: remove it, and register https://DOMAIN/.scrimp/login/NAME/callback at the provider
-        respond rewrite allow deny auth when unless: it belongs in an entry of "filters"
+        respond rewrite deny auth when unless: it belongs in an entry of "filters"
         files: it belongs to an application in a file on the machine that has the directory
         tls-engine: remove it; since 1.0, BoringSSL does TLS wherever it loads
         addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
@@ -39,11 +41,33 @@ public final class Suggestion {
             voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
         """;
 
+    /** Words that users try in place of a key, each with an example of that key. */
+    private static final String SYNONYMS = """
+            url target upstream backend proxy: address=http://wiki:3000
+            host hosts hostname hostnames vhost virtual-host virtual_host server_name url rule route fqdn site subdomain: domains=wiki.example.com
+            auth user users htpasswd basic-auth basicauth: password=anna:HASH
+            sso oidc forward-auth forwardauth: login=sso
+            allowlist whitelist ipallowlist ipwhitelist: allow=192.0.2.0/24
+            prefix path-prefix pathprefix: paths=/wiki
+            scheme proto: protocol=https
+            """;
+
     private Suggestion() {}
 
-    /** Returns advice for an unknown key that is not simply misspelt. */
-    static Optional<String> advice(String key) {
-        return advice(key, ADVICE);
+    /**
+     * Returns advice for an unknown key that is not simply misspelt.
+     *
+     * @param known the keys that are valid in its place
+     * @param syntax formats a key and its value
+     */
+    static Optional<String> adviceAmong(String key, Collection<String> known, BinaryOperator<String> syntax) {
+        return SYNONYMS.lines()
+                .flatMap(line -> advice(key.toLowerCase(Locale.ROOT), line).stream())
+                .map(example -> example.split("=", 2))
+                .filter(example -> known.contains(example[0]))
+                .map(example -> "write it as in " + syntax.apply(example[0], example[1]))
+                .findFirst()
+                .or(() -> advice(key, ADVICE));
     }
 
     /**

@@ -132,7 +132,7 @@ final class Gate {
         if (!from.isLoopbackAddress() && refusals.take(Instant.now())) {
             log.warn(
                     "application {} refused a connection from {}, which is not the address of a load"
-                            + " balancer; if the connection did come from a load balancer, set backend-config.tunnel to"
+                            + " balancer; if the connection did come from a load balancer, set tunnel to"
                             + " 'on'",
                     application,
                     from.getHostAddress());

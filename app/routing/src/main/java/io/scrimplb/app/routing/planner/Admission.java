@@ -163,7 +163,7 @@ final class Admission {
 
     private Optional<Problem> portFault(Source source, ApplicationProtocol protocol, int port) {
         Claims claims = source.claims();
-        if (source.kind() != Source.Kind.STATIC && !policy.allowsPort(port)) {
+        if (source.kind() != Source.Kind.STATIC && !policy.allowsPort(claims, port)) {
             return Optional.of(
                     RegistryProblem.LISTEN_PORT_NOT_ALLOWED.of(arg("source", source.handle()), arg("port", port)));
         }

@@ -14,7 +14,8 @@ import java.util.Optional;
  * <p>A domain pattern is a host or a wildcard. For example, {@code *.example.com} allows subdomains at any depth, but
  * not {@code example.com} itself. If domains are restricted, every application must name its domains.
  *
- * @param allowedListenPorts the ports that backends may request in addition to the default port
+ * @param allowedListenPorts the ports that backends may request in addition to the default port; empty if the
+ *     operator has not limited them
  * @param allowedDomains the lower-case domain patterns. An empty list or {@code *} allows any domain
  * @param defaultListenPort the default port, which is always open. Tests pass 0 for an ephemeral port
  * @param defaults the default application settings
@@ -28,6 +29,10 @@ public record ClaimPolicy(
         ApplicationDefaults defaults,
         ListenerTlsPolicy tls,
         Optional<String> consoleDomain) {
+    /** The ports for a credential that names none. Other ports may belong to a service of this machine that is restarting. */
+    private static final List<PortRange> USUAL_PORTS =
+            List.of(PortRange.of(80), PortRange.of(443), new PortRange(8000, 8999));
+
     public ClaimPolicy {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);
@@ -53,8 +58,13 @@ public record ClaimPolicy(
         return consoleDomain.isPresent() && tls.on() && tls.terminates(defaultListenPort);
     }
 
-    boolean allowsPort(int port) {
-        return port == defaultListenPort || allowedListenPorts.stream().anyMatch(range -> range.contains(port));
+    /** Returns whether this load balancer lets a source use a port. The source's own claims are checked separately. */
+    boolean allowsPort(Claims claims, int port) {
+        if (allowedListenPorts.isEmpty() && (claims.unlimited() || claims.namesPorts())) {
+            return true;
+        }
+        List<PortRange> allowed = allowedListenPorts.isEmpty() ? USUAL_PORTS : allowedListenPorts;
+        return port == defaultListenPort || allowed.stream().anyMatch(range -> range.contains(port));
     }
 
     /**

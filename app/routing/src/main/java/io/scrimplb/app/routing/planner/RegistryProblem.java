@@ -18,8 +18,7 @@ import java.util.stream.Stream;
 public enum RegistryProblem implements ProblemCode {
     // Problems with an endpoint's address. The first two codes say that an endpoint was left out because of its
     // address. The codes after them say what is wrong with the address.
-    ADDRESS_REFUSED(
-            leftOut("The endpoint on {source} is left out.", "Check {setting} and application-port on that machine.")),
+    ADDRESS_REFUSED(leftOut("The endpoint on {source} is left out.", "Check {setting} and port on that machine.")),
     ENDPOINT_ADDRESS_REFUSED(leftOut(
             "The endpoint on {source} is left out.",
             "Use an address that this load balancer can reach, or set 'tunnel' to 'on' for that backend.")),
@@ -57,7 +56,7 @@ public enum RegistryProblem implements ProblemCode {
             "The host {host} in static-backends could not be resolved, so that endpoint is left out.",
             "Correct the address, or check the name server.")),
     APPLICATION_PORT_MISSING(leftOut(
-            "The definition from {source} needs either 'application-port' or a filter that responds to all requests.",
+            "The definition from {source} needs either 'port' or a filter that responds to all requests.",
             "Add one of the two.")),
     ENDPOINT_IS_LISTENER(leftOut(
             "The endpoint on {source} is left out, because it uses port {port} of this host, where the load"
@@ -109,7 +108,8 @@ public enum RegistryProblem implements ProblemCode {
             "Use another domain or another token.")),
     LISTEN_PORT_NOT_ALLOWED(notRouted(
             "{source} needs port {port}, which is not in allowed-listen-ports of this load balancer.",
-            "Add the port to allowed-listen-ports and run 'scrimp reload' on each load balancer, or choose"
+            "List the port and the others in use in allowed-listen-ports"
+                    + " and run 'scrimp reload' on each load balancer, or choose"
                     + " another listen-port.")),
     LISTEN_PORT_NOT_IN_TOKEN(notRouted(
             "{source} needs port {port}, which its join token does not allow. The token covers {allowed}.",

@@ -94,7 +94,7 @@ class RegistryLeaseTest {
                     .as(address)
                     .singleElement()
                     .asString()
-                    .contains("is left out. Hint: Check address and application-port");
+                    .contains("is left out. Hint: Check address and port");
             cluster.registry.leaseEnded(id);
         }
     }

@@ -78,8 +78,7 @@ final class RegistrySettingsTest {
 
     @Test
     void anApplicationThatRepeatsTheDefaultPolicyGetsItWithItsParameters() throws Exception {
-        LoadedConfig config = new ConfigLoader(
-                        new ConfigSchema(List.of()), Map.of("SCRIMP_LOAD_BALANCER_CONFIG_STICKY", "true"), List.of())
+        LoadedConfig config = new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_STICKY", "true"), List.of())
                 .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
                 TestCluster.LISTEN_PORTS,

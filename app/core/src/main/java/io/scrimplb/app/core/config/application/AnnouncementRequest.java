@@ -24,7 +24,7 @@ import java.util.Optional;
 
 /**
  * The body of an admin API request that announces an application. The format is an entry of {@code
- * backend-config.applications}, with an extra {@code address} key. The body is untrusted, so it may not refer to local
+ * applications}, with an extra {@code address} key. The body is untrusted, so it may not refer to local
  * files or environment variables.
  *
  * @param address the application's address, or empty to use the request's source address
@@ -50,7 +50,7 @@ public record AnnouncementRequest(Application application, Optional<InetAddress>
             problems.add(
                     ValueOrigin.DEFAULT,
                     "",
-                    "the body is empty; send an application definition, such as {\"application-port\": 8080}");
+                    "the body is empty; send an application definition, such as {\"port\": 8080}");
             throw new ConfigException(problems.list());
         }
         Optional<Values> read = new DocumentParser(BODY, problems)

@@ -2,6 +2,7 @@ package io.scrimplb.app.core.config.application;
 
 import io.scrimplb.app.core.config.settings.ConditionSchema;
 import io.scrimplb.app.core.config.settings.ErrorPageSchema;
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.core.config.settings.RolloutSchema;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
@@ -94,8 +95,7 @@ public final class ApplicationChecks {
                     ApplicationSchema.DOMAINS,
                     "and the paths make more than " + MAX_ROUTES + " combinations; use a wildcard or fewer paths");
         }
-        ApplicationProtocol protocol =
-                application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
+        ApplicationProtocol protocol = ApplicationSchema.protocol(application);
         boolean tls = protocol == ApplicationProtocol.TLS;
         if (protocol.takesWholePort() && !application.has(ApplicationSchema.LISTEN_PORT)) {
             problems.add(
@@ -116,11 +116,11 @@ public final class ApplicationChecks {
     /** Checks everything about an application except its target. */
     void checkApplication(Values application) {
         checkRoutes(application);
-        ApplicationProtocol protocol =
-                application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
+        ApplicationProtocol protocol = ApplicationSchema.protocol(application);
         boolean tls = protocol == ApplicationProtocol.TLS;
         if (application.has(ApplicationSchema.BACKEND_TLS)
-                && application.is(ApplicationSchema.PROTOCOL, named -> named != ApplicationProtocol.HTTPS)) {
+                && application.find(ApplicationSchema.PROTOCOL).isPresent()
+                && protocol != ApplicationProtocol.HTTPS) {
             problems.add(
                     application,
                     ApplicationSchema.BACKEND_TLS,
@@ -191,6 +191,7 @@ public final class ApplicationChecks {
                 .entries()
                 .forEach((name, pages) -> ErrorPageSchema.sizeFault(pages.value())
                         .ifPresent(fault -> problems.add(pages.keyOrigin(), Values.join(values.path(), name), fault)));
+        EverydaySchema.check(values, problems);
         checkFilters(values, filters);
     }
 
@@ -200,10 +201,11 @@ public final class ApplicationChecks {
      * @param key the key of the filter list
      */
     private void checkFilters(Values values, Key<List<Values>> key) {
-        if (!problems.isEmpty() || values.need(key).isEmpty()) {
+        List<Values> entries = EverydaySchema.filterEntries(values);
+        if (!problems.isEmpty() || entries.isEmpty()) {
             return;
         }
-        if (values.need(key).size() > MAX_FILTERS) {
+        if (entries.size() > MAX_FILTERS) {
             problems.add(
                     values,
                     key,
@@ -211,7 +213,7 @@ public final class ApplicationChecks {
                             + " entries; combine some entries (one entry can list many networks and headers)");
             return;
         }
-        for (Values entry : values.need(key)) {
+        for (Values entry : entries) {
             for (FilterSpec filter : FilterSchema.filters(entry)) {
                 String fault = FilterChain.fault(filter);
                 if (fault != null) {
@@ -220,7 +222,7 @@ public final class ApplicationChecks {
             }
         }
         String together = problems.isEmpty()
-                ? FilterChain.fault(values.need(key).stream()
+                ? FilterChain.fault(entries.stream()
                         .flatMap(entry -> FilterSchema.filters(entry).stream())
                         .toArray(FilterSpec[]::new))
                 : null;

@@ -220,9 +220,14 @@ public final class ApplicationFile {
                 && present.get(LocalTargetSchema.FILES.name()) instanceof ObjectNode files) {
             changes.set(LocalTargetSchema.FILES.name(), files.put(LocalTargetSchema.DIR.name(), flag.target()));
         }
-        if (changes.get(ApplicationSchema.BACKEND_TLS.name()) instanceof ObjectNode tls
-                && present.get(ApplicationSchema.BACKEND_TLS.name()) instanceof ObjectNode others) {
-            changes.set(ApplicationSchema.BACKEND_TLS.name(), others.setAll(tls));
+        if (flag.isUrl()) {
+            // The URL names the protocol and the server.
+            changes.putNull(ApplicationSchema.PROTOCOL.name());
+            if (present.get(ApplicationSchema.BACKEND_TLS.name()) instanceof ObjectNode tls
+                    && !flag.target().matches(".*//([0-9.]+:|\\[).*")) {
+                tls.remove(ApplicationSchema.SERVER_NAME.name());
+                changes.set(ApplicationSchema.BACKEND_TLS.name(), tls.isEmpty() ? NODES.nullNode() : tls);
+            }
         }
         return changes;
     }
@@ -244,17 +249,17 @@ public final class ApplicationFile {
 
     /**
      * Returns how to spell the key {@code name} when editing {@code entry}. Some keys have aliases, such as {@code
-     * port} for {@code application-port}, and an edit must reuse the spelling that is already in the file.
+     * application-port} for {@code port}, and an edit must reuse the spelling that is already in the file.
      */
     private static String spelling(String name, JsonNode entry) {
         for (Key<?> key : ApplicationSchema.APPLICATION.keys()) {
             if (key.matches(name)) {
-                String usual = key.equals(ApplicationSchema.APPLICATION_PORT) ? "port" : key.name();
+
                 return entry.propertyStream()
                         .map(Map.Entry::getKey)
                         .filter(key::matches)
                         .findFirst()
-                        .orElse(usual);
+                        .orElse(key.name());
             }
         }
         return name;

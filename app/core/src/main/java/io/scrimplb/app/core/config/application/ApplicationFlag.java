@@ -22,11 +22,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The argument of {@code --app} and {@code scrimp add}, such as {@code db=5432/tcp@8500}. The syntax is {@code
@@ -54,7 +51,6 @@ public record ApplicationFlag(
         Optional<Integer> listenPort,
         List<String> domains,
         List<String> paths) {
-    private static final Pattern URL = Pattern.compile("([a-z0-9]+)://([^/]*?)(:[0-9]+)?(/.*)?");
 
     public ApplicationFlag {
         domains = List.copyOf(domains);
@@ -80,8 +76,7 @@ public record ApplicationFlag(
      */
     public String text() {
         StringBuilder text = new StringBuilder(name + "=" + target);
-        protocol.filter(named -> !URL.matcher(target).matches())
-                .ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
+        separateProtocol().ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
         listenPort.ifPresent(port -> text.append('@').append(port));
         routes().forEach(route -> text.append(',').append(route));
         return text.toString();
@@ -159,25 +154,15 @@ public record ApplicationFlag(
     public Mapping toNode(ValueOrigin origin) {
         Map<String, ConfigNode> values = new LinkedHashMap<>();
         values.put(ApplicationSchema.NAME.name(), Scalar.of(origin, name));
-        Matcher url = URL.matcher(target);
-        if (url.matches()) {
-            values.put(LocalTargetSchema.ADDRESS.name(), Scalar.of(origin, url.group(2) + url.group(3)));
-            if (url.group(1).equals("https") && url.group(2).matches(".*[a-z][\\w-]*")) {
-                // Verify the target's certificate against the host name in the URL, as any HTTPS client would, instead
-                // of against the application's public domain.
-                ConfigNode host = Scalar.of(origin, url.group(2));
-                values.put(
-                        ApplicationSchema.BACKEND_TLS.name(),
-                        Mapping.of(origin, Map.of(ApplicationSchema.SERVER_NAME.name(), host)));
-            }
-        } else if (!target.isEmpty()) {
+        if (!target.isEmpty()) {
             Key<?> key = target.startsWith("/")
                     ? LocalTargetSchema.FILES
                     : target.contains(":") ? LocalTargetSchema.ADDRESS : ApplicationSchema.APPLICATION_PORT;
             values.put(key.name(), Scalar.of(origin, target));
         }
-        protocol.ifPresent(
-                named -> values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, ConfigNames.of(named))));
+        separateProtocol()
+                .ifPresent(named ->
+                        values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, ConfigNames.of(named))));
         listenPort.ifPresent(
                 port -> values.put(ApplicationSchema.LISTEN_PORT.name(), Scalar.of(origin, Integer.toString(port))));
         values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));
@@ -185,6 +170,14 @@ public record ApplicationFlag(
             values.put(ApplicationSchema.PATHS.name(), Sequence.ofCommaSeparated(String.join(",", paths), origin));
         }
         return Mapping.of(origin, values);
+    }
+
+    boolean isUrl() {
+        return TargetUrl.PATTERN.matcher(target).matches();
+    }
+
+    private Optional<ApplicationProtocol> separateProtocol() {
+        return isUrl() ? Optional.empty() : protocol;
     }
 
     /** Parses the comma-separated parts. The listen port may be in any of them. */
@@ -200,9 +193,9 @@ public record ApplicationFlag(
 
         ApplicationFlag flag(boolean needsTarget) throws BadValueException {
             String target = withoutListenPort(parts[0].strip());
-            Matcher url = URL.matcher(target);
-            if (url.matches()) {
-                return withRoutes(normalised(url), Optional.of(ApplicationSchema.PROTOCOL_NAME.parse(url.group(1))));
+            Optional<TargetUrl> url = TargetUrl.parse(target);
+            if (url.isPresent()) {
+                return withRoutes(url.get().toString(), Optional.of(url.get().protocol()));
             }
             if (target.isEmpty() && !needsTarget) {
                 return withRoutes("", Optional.empty());
@@ -226,17 +219,6 @@ public record ApplicationFlag(
                     ? Optional.empty()
                     : Optional.of(ApplicationSchema.PROTOCOL_NAME.parse(target.substring(slash + 1)));
             return withRoutes(port, protocol);
-        }
-
-        /** Returns a URL with its port and without a path. */
-        private static String normalised(Matcher url) throws BadValueException {
-            if (url.group(4) != null && !url.group(4).equals("/")) {
-                throw new BadValueException("a target cannot have a path; leave out " + QuotedText.quote(url.group(4))
-                        + ", and use 'scrimp edit' to add a rewrite filter that sends requests to that path");
-            }
-            String usualPort = Map.of("http", ":80", "https", ":443").getOrDefault(url.group(1), "");
-            String address = url.group(2) + Objects.requireNonNullElse(url.group(3), usualPort);
-            return url.group(1) + "://" + NetworkTypes.HOST_PORT.parse(address);
         }
 
         private ApplicationFlag withRoutes(String port, Optional<ApplicationProtocol> protocol)

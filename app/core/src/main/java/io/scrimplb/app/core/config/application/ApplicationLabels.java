@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config.application;
 
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
@@ -184,7 +185,9 @@ public final class ApplicationLabels {
             return Scalar.of(origin, text);
         }
         if (!brackets && type instanceof ListType<?> list && list.element() instanceof ScalarType<?>) {
-            return Sequence.ofCommaSeparated(text, origin);
+            return EverydaySchema.isCommaSeparated(list)
+                    ? Sequence.ofCommaSeparated(text, origin)
+                    : Scalar.of(origin, text);
         }
         return new DocumentParser(origin + " " + QuotedText.line(path), problems)
                 .parse(text, true)

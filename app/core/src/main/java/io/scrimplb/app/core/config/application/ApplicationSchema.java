@@ -29,8 +29,6 @@ import java.util.stream.Stream;
 
 /** The keys of an application, in the configuration of a backend or in an application file. */
 public final class ApplicationSchema {
-    /** An upper bound that exceeds the memory of any machine. */
-    private static final long MAX_MEMORY_BYTES = 64L << 40;
 
     public static final Key<String> NAME = Key.of(
                     "name",
@@ -47,11 +45,11 @@ public final class ApplicationSchema {
                     + " there are certificates, otherwise the HTTP port. Required for the protocols 'tcp' and"
                     + " 'udp'.");
     public static final Key<Integer> APPLICATION_PORT = Key.of(
-                    "application-port",
+                    "port",
                     NetworkTypes.PORT,
                     "Port on which the application listens on the backend's machine. Can be omitted only if 'files'"
                             + " or 'address' is set, or if a filter responds to all requests.")
-            .alias("port");
+            .alias("application-port");
     static final ScalarType<ApplicationProtocol> PROTOCOL_NAME =
             ScalarTypes.choice("protocol", ApplicationProtocol.class);
     public static final Key<ApplicationProtocol> PROTOCOL = Key.of(
@@ -94,6 +92,7 @@ public final class ApplicationSchema {
             "server-name",
             NetworkTypes.EXACT_DOMAIN,
             "Server name that the load balancer sends (SNI). The application's certificate must match this name. Default:"
+                    + " the host of the URL in 'address', otherwise"
                     + " the host of a 'rewrite' filter without a condition, otherwise the first domain that is not a"
                     + " wildcard, otherwise the address.");
     static final Key<Boolean> INSECURE = Key.of(
@@ -124,14 +123,6 @@ public final class ApplicationSchema {
             ObjectType.optional(HSTS_MAX_AGE, HSTS_SUBDOMAINS),
             "Tells browsers to use only https (Strict-Transport-Security). Off by default.");
 
-    static final Key<Double> CPU = Key.of("cpu", ScalarTypes.CORES, "CPU cores that the application needs.");
-    static final Key<Long> MEMORY =
-            Key.of("memory", ScalarTypes.size(1, MAX_MEMORY_BYTES), "Memory that the application needs.");
-    public static final Key<Values> RESOURCES = Key.of(
-            "resources",
-            ObjectType.optional(CPU, MEMORY),
-            "Resources that the application needs. This key is accepted, but has no effect.");
-
     /** The keys shared by backend applications and entries of {@code static-backends}. */
     private static final List<Key<?>> COMMON = List.of(
             LISTEN_PORT,
@@ -143,8 +134,7 @@ public final class ApplicationSchema {
             WEIGHT,
             BACKEND_TLS,
             PROXY_PROTOCOL,
-            HSTS,
-            RESOURCES);
+            HSTS);
 
     /** HTTP-only settings. They are invalid with the protocols {@code tcp}, {@code tls} and {@code udp}. */
     static final List<Key<?>> HTTP_ONLY = Stream.concat(
@@ -251,10 +241,18 @@ public final class ApplicationSchema {
 
     private static Application routed(String name, Values values) {
         return Application.named(name)
-                .withProtocol(values.need(PROTOCOL))
+                .withProtocol(protocol(values))
                 .withDomains(values.need(DOMAINS).stream().distinct().toList())
                 .withPaths(paths(values))
                 .withListenPort(values.find(LISTEN_PORT).orElse(null));
+    }
+
+    /** Returns the protocol named by the key {@code protocol}, or else by a URL in {@code address}. */
+    public static ApplicationProtocol protocol(Values values) {
+        return (values.has(PROTOCOL)
+                        ? values.find(PROTOCOL)
+                        : LocalTargetSchema.urls(values).stream().findFirst().map(TargetUrl::protocol))
+                .orElse(ApplicationProtocol.HTTP);
     }
 
     /** Returns the path prefixes. An empty list, like an absent one, matches all paths. */
@@ -304,13 +302,18 @@ public final class ApplicationSchema {
     }
 
     static ApplicationOptions options(Values values) {
+        List<Optional<String>> hosts = LocalTargetSchema.urls(values).stream()
+                .map(TargetUrl::serverName)
+                .distinct()
+                .toList();
+        String host = hosts.size() == 1 ? hosts.get(0).orElse(null) : null;
         return new ApplicationOptions(
                 values.find(BACKEND_TLS)
                         .map(tls -> new ApplicationOptions.BackendTls(
                                 tls.find(CA).map(PemTypes.Authorities::pem).orElse(null),
-                                tls.find(SERVER_NAME).orElse(null),
+                                tls.find(SERVER_NAME).orElse(host),
                                 tls.need(INSECURE)))
-                        .orElse(null),
+                        .orElse(host == null ? null : new ApplicationOptions.BackendTls(null, host, false)),
                 values.find(PROXY_PROTOCOL).orElse(null),
                 values.find(HSTS)
                         .map(hsts -> new ApplicationOptions.Hsts(

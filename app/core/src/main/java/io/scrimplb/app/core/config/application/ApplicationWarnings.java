@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.config.application;
 
 import io.scrimplb.app.core.config.settings.BalanceSchema;
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.PathText;
@@ -27,8 +28,8 @@ public final class ApplicationWarnings {
         return warnings;
     }
 
-    public void checkListFiles(Values owner, Key<List<Values>> filters) {
-        for (Values entry : owner.need(filters)) {
+    public void checkListFiles(Values owner) {
+        for (Values entry : EverydaySchema.filterEntries(owner)) {
             FilterSchema.listFiles(entry).forEach((file, key) -> {
                 if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
                     warnings.add(entry.path(key) + ": " + PathText.printable(file)
@@ -40,11 +41,8 @@ public final class ApplicationWarnings {
     }
 
     public void checkApplication(Values application) {
-        checkListFiles(application, SettingsSchema.OWN_FILTERS);
-        if (application.has(ApplicationSchema.RESOURCES)) {
-            warnings.add(application.path(ApplicationSchema.RESOURCES)
-                    + " has no effect in this version: it does not limit anything");
-        }
+        checkListFiles(application);
+
         checkBalance(application, SettingsSchema.OWN);
     }
 

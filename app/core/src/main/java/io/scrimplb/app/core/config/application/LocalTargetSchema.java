@@ -2,8 +2,9 @@ package io.scrimplb.app.core.config.application;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.core.config.settings.FilterSchema;
-import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
@@ -13,6 +14,7 @@ import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -113,7 +115,7 @@ public final class LocalTargetSchema {
                     "directories, or true",
                     new ScalarType<>("directory", List.of("true", "false"), LocalTargetSchema::linkTarget)),
             "Directories outside 'dir' that symbolic links may point to. The value true allows every"
-                    + " directory in backend-config.allowed-dirs. By default, links that point outside 'dir'"
+                    + " directory in allowed-dirs. By default, links that point outside 'dir'"
                     + " are not followed.");
     static final Key<List<SiteRules.Internal>> INTERNAL = Key.of(
             "internal",
@@ -130,16 +132,17 @@ public final class LocalTargetSchema {
                     + " sockets](../how-to/static-files.md).");
     public static final Key<List<SocketAddress>> ADDRESS = Key.of(
                     "address",
-                    new ListType<>("addresses", SOCKET_OR_HOST),
-                    "Address on which the application listens: HOST:PORT or unix:PATH. Use this key instead of"
-                            + " 'application-port'. Each address in a"
+                    new ListType<>(
+                            "addresses", new ScalarType<>("URL, host:port or unix:PATH", LocalTargetSchema::address)),
+                    "Address on which the application listens: a URL such as http://wiki:3000, HOST:PORT or unix:PATH."
+                            + " Use this key instead of 'port'. Each address in a"
                             + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.")
             .alias("addresses");
 
     /** The type of {@link #ADDRESS} for authors who have no right to use this machine's sockets. */
     static final ListType<SocketAddress> NETWORK_ADDRESSES =
             new ListType<>("addresses", new ScalarType<>("host:port", text -> {
-                SocketAddress address = SOCKET_OR_HOST.parse(text);
+                SocketAddress address = address(text);
                 if (address instanceof UnixDomainSocketAddress) {
                     throw new BadValueException(
                             "is a Unix socket; define this application in the load balancer's configuration file or in apps.d");
@@ -148,6 +151,29 @@ public final class LocalTargetSchema {
             }));
 
     private LocalTargetSchema() {}
+
+    private static SocketAddress address(String text) throws BadValueException {
+        Optional<TargetUrl> url = TargetUrl.parse(text);
+        return SOCKET_OR_HOST.parse(url.isPresent() ? url.get().address().toString() : text);
+    }
+
+    /** Returns the addresses that are written as URLs. */
+    static List<TargetUrl> urls(Values application) {
+        if (!application.has(ADDRESS)) {
+            return List.of();
+        }
+        JsonNode written =
+                ConfigJson.toJson(application.written(List.of(ADDRESS))).path(ADDRESS.name());
+        List<TargetUrl> urls = new ArrayList<>();
+        for (JsonNode address : written.isArray() ? written : List.of(written)) {
+            try {
+                TargetUrl.parse(address.asText()).ifPresent(urls::add);
+            } catch (BadValueException invalid) {
+                // The reader has reported it.
+            }
+        }
+        return urls;
+    }
 
     static Path absolute(String text) throws BadValueException {
         Path path;
@@ -233,8 +259,14 @@ public final class LocalTargetSchema {
                         ADDRESS, all -> all.isEmpty() || Set.copyOf(all).size() < all.size())) {
             problems.add(application, ADDRESS, "must contain at least one address, without duplicates");
         }
+        if (urls(application).stream().anyMatch(url -> url.protocol() != ApplicationSchema.protocol(application))) {
+            problems.add(
+                    application,
+                    ADDRESS,
+                    "has a URL whose scheme differs from 'protocol' or from another URL; use the same in all");
+        }
         boolean unix = application.is(ADDRESS, all -> all.stream().anyMatch(UnixDomainSocketAddress.class::isInstance));
-        if (unix && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.UDP::equals)) {
+        if (unix && !ApplicationSchema.protocol(application).usesTcp()) {
             problems.add(application, ADDRESS, "is a Unix socket, which does not work with protocol udp; use a port");
         }
         if (application.has(FILES)) {
@@ -253,7 +285,7 @@ public final class LocalTargetSchema {
      * application-config-dir} could use this process's permissions to expose files.
      */
     static void checkAllowed(Values application, AllowedDirs allowed, ProblemList problems) {
-        for (Values entry : application.find(SettingsSchema.OWN_FILTERS).orElse(List.of())) {
+        for (Values entry : EverydaySchema.filterEntries(application)) {
             FilterSchema.listFiles(entry).forEach((file, key) -> checkListFile(entry, key, file, allowed, problems));
         }
         for (SocketAddress address : application.find(ADDRESS).orElse(List.of())) {
@@ -295,7 +327,7 @@ public final class LocalTargetSchema {
                     entry,
                     key,
                     QuotedText.quote(PathText.of(file))
-                            + " is not within backend-config.allowed-dirs; add its directory to that list and restart"
+                            + " is not within allowed-dirs; add its directory to that list and restart"
                             + " Scrimp LB or, if it is a symbolic link, use the path of the file itself");
         }
     }
@@ -306,7 +338,7 @@ public final class LocalTargetSchema {
                     values,
                     key,
                     QuotedText.quote(PathText.of(path))
-                            + " is not within backend-config.allowed-dirs; add its directory to that list and"
+                            + " is not within allowed-dirs; add its directory to that list and"
                             + " restart Scrimp LB"
                             + (AllowedDirs.entryFor(path).isEmpty()
                                     ? ". It leads through a symbolic link that another user could have made, so check the target and name the real path"

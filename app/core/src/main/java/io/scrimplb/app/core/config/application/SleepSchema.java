@@ -92,7 +92,6 @@ public final class SleepSchema {
                 .ifPresent(unit -> problems.add(
                         application,
                         UNIT,
-                        QuotedText.quote(unit)
-                                + " is not in backend-config.allowed-units; add it there and restart Scrimp LB"));
+                        QuotedText.quote(unit) + " is not in allowed-units; add it there and restart Scrimp LB"));
     }
 }

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.config.ConfigChecks;
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.ConfigWarnings;
 import io.scrimplb.app.core.config.LayerMerge;
+import io.scrimplb.app.core.config.OriginalSections;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.ScrimpSchema;
@@ -22,6 +23,7 @@ import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
@@ -48,13 +50,8 @@ public final class ConfigLoader {
     private static final String FILE_VARIABLE = "SCRIMP_CONFIG";
 
     /** The keys that a command needs in order to find a running process; see {@link #loadToLocate}. */
-    private static final List<String> LOCATING = List.of(
-            "lb",
-            "admin-address",
-            "admin-token",
-            "load-balancer-config.state-dir",
-            "backend-config.application-config-dir",
-            "backend-config.timeouts.drain");
+    private static final List<String> LOCATING =
+            List.of("lb", "admin-address", "admin-token", "state-dir", "application-config-dir", "timeouts.drain");
 
     private final ConfigSchema schema;
     private final Map<String, String> environment;
@@ -85,11 +82,13 @@ public final class ConfigLoader {
         ProblemList problems = new ProblemList();
         Optional<Path> file = file(request, problems);
         Substitution substitution = new Substitution(environment, schema::isSecret, problems);
-        Mapping tree = fileLayer(file, substitution, problems);
+        Mapping tree = fileLayer(file, request.role(), substitution, problems);
         failOn(problems, !tree.entries().isEmpty());
         tree = LayerMerge.merge(
-                schema, new EnvironmentLayer(schema, environment, problems).read(substitution.referenced()), tree);
-        tree = request.overrides().over(schema, request.role(), tree);
+                schema,
+                new EnvironmentLayer(schema, environment, problems).read(request.role(), substitution.referenced()),
+                tree);
+        tree = request.overrides().over(schema, tree);
         return read(request, file, tree, substitution, problems);
     }
 
@@ -110,15 +109,13 @@ public final class ConfigLoader {
         ProblemList ignored = new ProblemList();
         Optional<Path> file = file(request, ignored);
         Substitution substitution = new Substitution(environment, schema::isSecret, ignored);
-        Mapping tree = fileLayer(file, substitution, ignored);
+        Mapping tree = fileLayer(file, request.role(), substitution, ignored);
         tree = LayerMerge.merge(
-                schema, new EnvironmentLayer(schema, environment, ignored).read(substitution.referenced()), tree);
+                schema,
+                new EnvironmentLayer(schema, environment, ignored).read(request.role(), substitution.referenced()),
+                tree);
         return read(
-                request,
-                file,
-                locating(request.overrides().over(schema, request.role(), tree), ""),
-                substitution,
-                new ProblemList());
+                request, file, locating(request.overrides().over(schema, tree), ""), substitution, new ProblemList());
     }
 
     private static boolean locates(String path) {
@@ -145,7 +142,7 @@ public final class ConfigLoader {
             throws ConfigException {
         SchemaReader reader = new SchemaReader(problems, schema::typeOf);
         InlinedFiles inlined = InlinedFiles.anywhere(problems);
-        Values root = reader.read(ScrimpSchema.ROOT, inlined.apply(tree), "").orElseThrow();
+        Values root = reader.read(schema.root(), inlined.apply(tree), "").orElseThrow();
         new ConfigChecks(problems).check(root, request.role(), schema);
         failOn(problems, false);
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
@@ -211,13 +208,17 @@ public final class ConfigLoader {
         return searchPath.stream().filter(Files::exists).findFirst();
     }
 
-    private static Mapping fileLayer(Optional<Path> file, Substitution substitution, ProblemList problems) {
+    private Mapping fileLayer(
+            Optional<Path> file, Optional<Role> role, Substitution substitution, ProblemList problems) {
         if (file.isEmpty()) {
             return Mapping.empty(ValueOrigin.DEFAULT);
         }
         String name = file.get().toString();
         Optional<ConfigNode> root = SourceFile.read(file.get(), new ValueOrigin.InFile(name, 0, 0), "", problems)
                 .flatMap(text -> DocumentParser.unlimited(name, problems).parse(text, DocumentParser.isYaml(name)))
+                .map(node -> node instanceof Mapping mapping
+                        ? OriginalSections.flatten(mapping, role, schema, problems)
+                        : node)
                 .map(substitution::apply);
         if (root.isEmpty()) {
             return Mapping.empty(new ValueOrigin.InFile(name, 0, 0));

@@ -2,7 +2,9 @@ package io.scrimplb.app.core.config.load;
 
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.LayerMerge;
+import io.scrimplb.app.core.config.OriginalSections;
 import io.scrimplb.app.core.config.file.SourceFile;
+import io.scrimplb.app.core.config.settings.EverydaySchema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
@@ -17,6 +19,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.membership.Role;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,6 +67,9 @@ final class EnvironmentLayer {
         this.environment = environment;
         this.problems = problems;
         collect(schema.root(), List.of());
+        for (Role role : Role.values()) {
+            collect(schema.root(), List.of(OriginalSections.nameOf(role)));
+        }
     }
 
     /** The key that a variable sets. */
@@ -96,7 +102,7 @@ final class EnvironmentLayer {
      * @param referenced the variables that the configuration file uses in <code>${…}</code>; these are never reported
      *     as unknown
      */
-    Mapping read(Set<String> referenced) {
+    Mapping read(Optional<Role> role, Set<String> referenced) {
         Mapping layer = Mapping.empty(ValueOrigin.DEFAULT);
         // Sort by name, so that the specific SCRIMP_A_B comes after the general SCRIMP_A and overrides it.
         for (Map.Entry<String, String> variable : new TreeMap<>(environment).entrySet()) {
@@ -114,7 +120,8 @@ final class EnvironmentLayer {
                 Optional<ConfigNode> node =
                         file ? fromFile(name, variable.getValue(), target) : node(name, variable.getValue(), target);
                 if (node.isPresent()) {
-                    layer = LayerMerge.merge(schema, nest(target.path(), node.get()), layer);
+                    Mapping value = OriginalSections.flatten(nest(target.path(), node.get()), role, schema, problems);
+                    layer = LayerMerge.merge(schema, value, layer);
                 }
             }
         }
@@ -180,7 +187,8 @@ final class EnvironmentLayer {
         if (json && (object || list)) {
             return DocumentParser.unlimited(origin.toString(), problems).parse(value, false);
         }
-        return Optional.of(list ? Sequence.ofCommaSeparated(value, origin) : Scalar.of(origin, value));
+        boolean split = target.type() instanceof ListType<?> of && EverydaySchema.isCommaSeparated(of);
+        return Optional.of(split ? Sequence.ofCommaSeparated(value, origin) : Scalar.of(origin, value));
     }
 
     private static Mapping nest(List<String> path, ConfigNode node) {

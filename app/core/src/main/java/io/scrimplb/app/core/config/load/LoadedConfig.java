@@ -3,7 +3,6 @@ package io.scrimplb.app.core.config.load;
 import io.scrimplb.app.core.config.BackendConfig;
 import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.core.config.settings.SharedConfig;
@@ -54,10 +53,8 @@ public record LoadedConfig(
      * applied, not its settings for individual applications.
      */
     public List<EffectiveValue> valuesWith(SharedConfig shared) {
-        String section = ScrimpSchema.LOAD_BALANCER_CONFIG.name();
-        List<String> keys = SettingsSchema.DEFAULTS.stream()
-                .map(key -> Values.join(section, key.name()))
-                .toList();
+
+        List<String> keys = SettingsSchema.DEFAULTS.stream().map(Key::name).toList();
         List<EffectiveValue> merged = new ArrayList<>();
         boolean replaced = false;
         for (EffectiveValue value : values) {
@@ -65,10 +62,7 @@ public record LoadedConfig(
                 merged.add(value);
             } else if (!replaced) {
                 replaced = true;
-                config.loadBalancer().defaults().with(shared).commonValues().stream()
-                        .map(common ->
-                                new EffectiveValue(Values.join(section, common.path()), common.text(), common.origin()))
-                        .forEach(merged::add);
+                merged.addAll(config.loadBalancer().defaults().with(shared).commonValues());
             }
         }
         return merged;
@@ -87,8 +81,7 @@ public record LoadedConfig(
             String path = Values.join(section, key.name());
             if (own.stream().noneMatch(value -> value.path().equals(path))) {
                 values.stream()
-                        .filter(value ->
-                                value.path().equals(Values.join(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), path)))
+                        .filter(value -> value.path().equals(path))
                         .forEach(value -> own.add(new EffectiveValue(path, value.text(), value.origin())));
             }
         }
@@ -128,7 +121,7 @@ public record LoadedConfig(
     private Stream<EffectiveValue> applicationNames() {
         return values.stream()
                 .filter(value -> value.path().endsWith("].name")
-                        && value.path().startsWith("backend-config.applications[")
+                        && value.path().startsWith("applications[")
                         && value.path().indexOf(']') == value.path().lastIndexOf(']'));
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config.load;
 
+import io.scrimplb.app.core.config.ConfigSchema;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.process.state.SavedStates;
@@ -28,11 +29,7 @@ import org.slf4j.LoggerFactory;
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
     private static final Logger log = LoggerFactory.getLogger(Reload.class);
 
-    private static final String BALANCER = ScrimpSchema.LOAD_BALANCER_CONFIG.name() + ".";
-    private static final String APPLICATIONS =
-            ScrimpSchema.BACKEND_CONFIG.name() + "." + ScrimpSchema.APPLICATIONS.name();
-
-    /** The core {@code load-balancer-config} keys that cannot be changed without a restart. */
+    /** The load balancer's core keys that cannot be changed without a restart. */
     private static final List<String> FIXED =
             List.of("push-period", "push-jitter", "state-dir", "transport", "limits.memory");
 
@@ -83,14 +80,14 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         Map<String, String> before = values(started);
         Map<String, String> after = values(fresh);
         List<String> fixed = new ArrayList<>(FIXED);
-        for (ConfigSection section : started.schema().sections(Role.LOAD_BALANCER)) {
+        for (ConfigSection section : started.schema().sections()) {
             if (!section.isReloadable()) {
                 fixed.add(section.key().name());
             }
         }
         return Stream.concat(before.keySet().stream(), after.keySet().stream())
                 .filter(path -> !Objects.equals(before.get(path), after.get(path)))
-                .flatMap(path -> fixedKey(path, role, fixed).stream())
+                .flatMap(path -> fixedKey(path, role, fixed, started.schema()).stream())
                 .distinct()
                 .sorted()
                 .toList();
@@ -106,12 +103,15 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
      * Returns empty if a change to the setting at {@code path} needs no restart. Otherwise, returns the name to show in
      * the warning: the setting itself or its enclosing section.
      */
-    private static Optional<String> fixedKey(String path, Role role, List<String> fixed) {
-        if (!path.startsWith(BALANCER)) {
-            return EffectiveValue.isWithin(path, APPLICATIONS) ? Optional.empty() : Optional.of(path);
+    private static Optional<String> fixedKey(String path, Role role, List<String> fixed, ConfigSchema schema) {
+        boolean ofLoadBalancer =
+                schema.keys(Role.LOAD_BALANCER).stream().anyMatch(key -> EffectiveValue.isWithin(path, key.name()));
+        if (!ofLoadBalancer || (role == Role.BACKEND && path.equals("timeouts.drain"))) {
+            return EffectiveValue.isWithin(path, ScrimpSchema.APPLICATIONS.name())
+                    ? Optional.empty()
+                    : Optional.of(path);
         }
         return fixed.stream()
-                .map(key -> BALANCER + key)
                 .filter(key -> role == Role.LOAD_BALANCER && EffectiveValue.isWithin(path, key))
                 .findFirst();
     }

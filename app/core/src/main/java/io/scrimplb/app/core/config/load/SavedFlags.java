@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.core.config.OriginalSections;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.file.FileReplacement;
@@ -22,6 +23,7 @@ import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
 import io.scrimplb.app.model.schema.DocumentParser;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
@@ -54,12 +56,21 @@ public final class SavedFlags {
         ProblemList problems = new ProblemList();
         String before =
                 SourceFile.read(file, wholeFile, "", problems).orElseThrow(() -> new ConfigException(problems.list()));
-        Mapping flags = request.overrides().over(loader.schema(), request.role(), Mapping.empty(ValueOrigin.DEFAULT));
+        Mapping flags = request.overrides().over(loader.schema(), Mapping.empty(ValueOrigin.DEFAULT));
         String after;
         try {
             DocumentEditor editor = new DocumentEditor(before, DocumentParser.isYaml(file.toString()));
             checkKeepsProvider(editor, flags, wholeFile);
-            merge(editor, JsonPointer.empty(), flags);
+            for (Map.Entry<String, ConfigNode.Entry> flag : flags.entries().entrySet()) {
+                String key = flag.getKey();
+                JsonPointer path = OriginalSections.sectionOf(
+                                key, request.role().orElse(Role.LOAD_BALANCER), loader.schema())
+                        .map(section ->
+                                JsonPointer.empty().appendProperty(section).appendProperty(key))
+                        .filter(nested -> !editor.get(nested).isMissingNode())
+                        .orElse(JsonPointer.empty().appendProperty(key));
+                merge(editor, path, flag.getValue().value());
+            }
             after = editor.text();
         } catch (UneditableException e) {
             throw problem(wholeFile, "", "cannot be changed, because " + e.getMessage() + "; edit the file manually");

@@ -4,11 +4,13 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,8 +126,15 @@ public final class ApplicationDefaults {
 
     private static List<EffectiveValue> values(SettingsLayer all) {
         SchemaReader reader = new SchemaReader(new ProblemList(), (key, siblings) -> key.type());
-        reader.read(new ObjectType(true, SettingsSchema.MERGED), all.written(), "");
-        return List.copyOf(reader.effective());
+        List<Key<?>> keys = new ArrayList<>(SettingsSchema.MERGED);
+        keys.removeAll(EverydaySchema.KEYS);
+        SettingsLayer others =
+                all.withFilters(filter -> EverydaySchema.describe(filter).isEmpty());
+        reader.read(new ObjectType(true, keys), others.written(), "");
+        Stream<EffectiveValue> everyday = all.entries().stream()
+                .flatMap(List::stream)
+                .flatMap(filter -> EverydaySchema.describe(filter).stream());
+        return Stream.concat(everyday, reader.effective().stream()).toList();
     }
 
     /** Returns the default settings for all applications, with the origin of each value. */

@@ -39,7 +39,7 @@ public final class AuthSchema {
      */
     private static final int MAX_GROUPS = 64;
 
-    private static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
+    static final ScalarType<String> USER = new ScalarType<>("user name", text -> {
         if (text.matches("(?! )[^:\\p{Cntrl}]{1,128}(?<! )")) {
             return text;
         }
@@ -62,7 +62,8 @@ public final class AuthSchema {
                             : text.matches("[^:]+:\\$(2|apr1).*")
                                     ? "is a complete htpasswd line; keep only the part after the colon"
                                     : "is not a bcrypt hash such as $2b$10$…; create one with 'scrimp"
-                                            + " hash-password'. In a shell, put the hash in single quotes");
+                                            + " hash-password'. In a shell, put the hash in single quotes; in a Compose"
+                                            + " file, write each $ as $$");
         }
         int cost = Integer.parseInt(text.substring(4, 6));
         if (cost < MIN_COST || cost > MAX_COST) {

@@ -6,6 +6,7 @@ import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
@@ -54,6 +55,11 @@ public final class ErrorPageSchema {
                     + " setting is defined. The total size is limited to 60 kB.");
 
     public static final Key<Map<String, String>> OWN_ERROR_PAGES = ERROR_PAGES.inherited();
+
+    static final Key<Boolean> REPLACE_ERRORS = Key.of(
+            "replace-errors",
+            ScalarTypes.BOOLEAN,
+            "Also shows 'error-pages' in place of the application's own errors, except those in JSON. Off by default.");
 
     private ErrorPageSchema() {}
 

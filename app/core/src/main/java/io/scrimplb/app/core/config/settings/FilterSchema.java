@@ -58,7 +58,7 @@ public final class FilterSchema {
         }
     });
 
-    private static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
+    static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
         if (HEADER_VALUE.matcher(text).matches()) {
             try {
                 ValueTemplate.parse(text);
@@ -308,10 +308,12 @@ public final class FilterSchema {
 
     /** Returns whether a filter responds to all of the application's requests, in which case it needs no port. */
     public static boolean alwaysResponds(Values application) {
-        return application.is(
-                SettingsSchema.OWN_FILTERS,
-                entries -> entries.stream()
-                        .anyMatch(entry -> entry.has(RespondSchema.RESPOND) && ConditionSchema.isUnconditional(entry)));
+        return application.has(EverydaySchema.REDIRECT)
+                || application.is(
+                        SettingsSchema.OWN_FILTERS,
+                        entries -> entries.stream()
+                                .anyMatch(entry ->
+                                        entry.has(RespondSchema.RESPOND) && ConditionSchema.isUnconditional(entry)));
     }
 
     private static HeaderEditSpec edit(Values headers, Key<Values> message) {

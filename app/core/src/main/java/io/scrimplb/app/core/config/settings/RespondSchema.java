@@ -20,7 +20,7 @@ final class RespondSchema {
     private static final Set<Integer> REDIRECTS = Set.of(301, 302, 303, 307, 308);
     private static final int FOUND = 302;
 
-    private static final ScalarType<String> URL = new ScalarType<>("URL or path", text -> {
+    static final ScalarType<String> URL = new ScalarType<>("URL or path", text -> {
         try {
             ValueTemplate.parse(text);
         } catch (IllegalArgumentException bad) {

@@ -10,7 +10,7 @@ import java.util.function.Function;
 /**
  * Describes one application setting, such as {@code balance}. See {@link SettingsSchema} for the full list.
  *
- * @param key the key for the global default, in {@code load-balancer-config}
+ * @param key the key for the global default, in the configuration file
  * @param ownKey the key in an application's definition
  * @param converter turns the key's value into the value that a {@link SettingsLayer} holds
  * @param <T> the type of the key
@@ -27,8 +27,7 @@ public record Setting<T>(Key<T> key, Key<T> ownKey, Function<T, ?> converter, Se
          */
         NOT_FOR_PARENTS,
         /**
-         * The key is valid only in an application's definition. Unlike most keys, it cannot also be used in {@code
-         * load-balancer-config} to set a default for all applications.
+         * The key is valid only in an application's definition. Unlike most keys, it cannot also be used in the configuration file to set a default for all applications.
          */
         NO_DEFAULT,
         /**

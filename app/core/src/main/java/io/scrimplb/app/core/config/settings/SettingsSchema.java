@@ -40,8 +40,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The keys that can be set both on an application and in {@code load-balancer-config}. The values in {@code
- * load-balancer-config} are the defaults for all applications.
+ * The keys that can be set both on an application and in the configuration file. The values in the configuration file are the defaults for all applications.
  *
  * <p>To add a setting, add an entry to {@link #ALL}, and use its value in {@link #toSettings}.
  */
@@ -196,6 +195,12 @@ public final class SettingsSchema {
 
     /** All settings, in the order of the reference page. */
     private static final List<Setting<?>> ALL = List.of(
+            everyday(EverydaySchema.PASSWORD, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
+            everyday(EverydaySchema.LOGIN, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
+            everyday(FilterSchema.ALLOW, Trait.PROTECTIVE),
+            everyday(EverydaySchema.HEADER, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
+            everyday(EverydaySchema.STRIP_PREFIX, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NO_DEFAULT),
+            everyday(EverydaySchema.REDIRECT, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NO_DEFAULT),
             Setting.of(BalanceSchema.BALANCE, BalanceSchema::policy),
             Setting.of(BalanceSchema.STICKY, Trait.NEEDS_CONNECTIONS),
             Setting.of(CookieSchema.STICKY_COOKIE, cookie -> cookie.to(CookieSpec.class), Trait.NEEDS_CONNECTIONS),
@@ -221,6 +226,7 @@ public final class SettingsSchema {
             Setting.of(COMPRESS, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
             Setting.of(ErrorPageSchema.ERROR_PAGES, ErrorPageSchema::filter, Trait.NEEDS_HTTP)
                     .withOwnKey(ErrorPageSchema.OWN_ERROR_PAGES),
+            Setting.of(ErrorPageSchema.REPLACE_ERRORS, Trait.NEEDS_HTTP, Trait.NOT_FOR_PARENTS),
             Setting.of(PLAIN_HTTP, Trait.NEEDS_HTTP),
             Setting.of(TEMPORARY_REDIRECT, Trait.NEEDS_HTTP),
             Setting.of(WILDCARDS, Trait.NO_DEFAULT).withOwnKey(WILDCARDS),
@@ -228,7 +234,7 @@ public final class SettingsSchema {
             Setting.of(FILTERS, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
 
-    /** The keys of the settings as they appear in {@code load-balancer-config}. */
+    /** The keys of the settings as they appear in the configuration file. */
     public static final List<Key<?>> DEFAULTS = ALL.stream()
             .filter(setting -> !setting.traits().contains(Trait.NO_DEFAULT))
             .<Key<?>>map(Setting::key)
@@ -245,6 +251,11 @@ public final class SettingsSchema {
     private static final Values BUILT_IN = read(Mapping.empty(ValueOrigin.DEFAULT), new ProblemList());
 
     private SettingsSchema() {}
+
+    /** Like filters, these settings of an application apply in addition to the defaults instead of replacing them. */
+    private static <T> Setting<T> everyday(Key<T> key, Trait... traits) {
+        return Setting.of(key, traits).withOwnKey(key);
+    }
 
     /** Returns the names of the keys that have the given trait. */
     public static List<String> names(Trait trait) {
@@ -266,11 +277,10 @@ public final class SettingsSchema {
                                     entry.value(), setting.valueIn(values).orElseThrow())));
         }
         parsed.remove(FILTERS.name());
-        List<Values> entries =
-                values.find(FILTERS).or(() -> values.find(OWN_FILTERS)).orElse(List.of());
+        EverydaySchema.KEYS.forEach(key -> parsed.remove(key.name()));
         return new SettingsLayer(
                 parsed,
-                entries.stream()
+                EverydaySchema.filterEntries(values).stream()
                         .map(FilterSchema::byKind)
                         .filter(entry -> !entry.isEmpty())
                         .toList());
@@ -329,6 +339,7 @@ public final class SettingsSchema {
         }
         all.find(ErrorPageSchema.ERROR_PAGES.name(), ErrorPagesFilter.class)
                 .filter(filter -> !filter.pages().isEmpty())
+                .map(filter -> new ErrorPagesFilter(filter.pages(), isOn(all, ErrorPageSchema.REPLACE_ERRORS)))
                 .ifPresent(filters::add);
         if (isOn(all, PLAIN_HTTP)) {
             filters.add(PlainHttp.WANTED);

@@ -35,7 +35,7 @@ paths:
           schema: {type: string, default: 60s}
       requestBody:
         required: true
-        description: An application as in backend-config.applications, and its address
+        description: An application as in applications, and its address
         content:
           application/json:
             schema:
@@ -44,9 +44,9 @@ paths:
                 address:
                   type: string
                   description: "IP address of the application. Default: the source address of the request"
-                application-port: {type: integer, description: Required unless a filter responds to all requests}
+                port: {type: integer, description: Required unless a filter responds to all requests}
                 domains: {type: array, items: {type: string}}
-            example: {application-port: 8081, domains: [blog.example.com]}
+            example: {port: 8081, domains: [blog.example.com]}
       responses:
         "200":
           description: Clients can reach the application

@@ -22,7 +22,7 @@ class AnnouncementRequestTest {
     @Test
     void hasTheKeysOfAnApplicationAndAnAddress() throws Exception {
         AnnouncementRequest read = AnnouncementRequest.read("blog", """
-            {"application-port": 8081, "domains": ["Blog.example.com"], "address": "fd00::7", "health": {"path": "/up"}}""");
+            {"port": 8081, "domains": ["Blog.example.com"], "address": "fd00::7", "health": {"path": "/up"}}""");
 
         Application application = read.application();
         assertThat(application.name()).isEqualTo("blog");
@@ -38,10 +38,10 @@ class AnnouncementRequestTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "'' | the body is empty; send an application definition, such as {\"application-port\": 8080}",
+                "'' | the body is empty; send an application definition, such as {\"port\": 8080}",
                 "[] | expected an object",
                 "{\"port\": 1 | not valid JSON",
-                "{} | application-port: is required",
+                "{} | port: is required",
                 "{\"port\": 1, \"adress\": \"10.0.0.7\"} | adress: unknown key (did you mean \"address\"?)",
                 "{\"port\": 1, \"address\": \"blog.test\"} | address: must be an IPv4 or IPv6 address",
                 "{\"port\": 1, \"name\": \"wiki\"} | name: differs from \"blog\" in the path",

@@ -18,8 +18,8 @@ class ApplicationDirectoryTest {
 
     @Test
     void readsJsonAndYamlFilesWithOneApplicationOrAList() throws Exception {
-        write("b.scrimp.yaml", "- name: two\n  application-port: 2\n- name: three\n  application-port: 3\n");
-        write("a.scrimp.json", "{\"name\": \"one\", \"application-port\": \"1\"}");
+        write("b.scrimp.yaml", "- name: two\n  port: 2\n- name: three\n  port: 3\n");
+        write("a.scrimp.json", "{\"name\": \"one\", \"port\": \"1\"}");
         write("readme.txt", "not ours");
         write(".draft.scrimp.json", "not finished");
 
@@ -33,19 +33,18 @@ class ApplicationDirectoryTest {
 
     @Test
     void skipsABadFileWithItsNameAndReasonAndLoadsTheOthers() throws Exception {
-        write("a.scrimp.json", "{\"name\": \"one\", \"application-prt\": 1}");
-        write("b.scrimp.json", "{\"name\": \"two\", \"application-port\": 2");
-        write("c.scrimp.json", "{\"name\": \"three\", \"application-port\": 3}");
+        write("a.scrimp.json", "{\"name\": \"one\", \"prt\": 1}");
+        write("b.scrimp.json", "{\"name\": \"two\", \"port\": 2");
+        write("c.scrimp.json", "{\"name\": \"three\", \"port\": 3}");
 
         ApplicationDirectory.Reading reading = read();
 
         assertThat(reading.applications()).extracting(Application::name).containsExactly("three");
         assertThat(lines(reading))
                 .satisfiesExactly(
-                        line -> assertThat(line).isEqualTo("a.scrimp.json:1:1 application-port: is required"),
+                        line -> assertThat(line).isEqualTo("a.scrimp.json:1:1 port: is required"),
                         line -> assertThat(line)
-                                .isEqualTo("a.scrimp.json:1:17 application-prt: unknown key (did you mean"
-                                        + " \"application-port\"?)"),
+                                .isEqualTo("a.scrimp.json:1:17 prt: unknown key (did you mean" + " \"port\"?)"),
                         line -> assertThat(line)
                                 .startsWith("b.scrimp.json:1:")
                                 .contains("not valid JSON: nothing closes the bracket at 1:1"));
@@ -53,8 +52,8 @@ class ApplicationDirectoryTest {
 
     @Test
     void aHugeNumberIsAProblemOnlyOfItsFile() throws Exception {
-        write("a.scrimp.json", "{\"name\": \"one\", \"application-port\": " + "9".repeat(5_000) + "}");
-        write("b.scrimp.json", "{\"name\": \"two\", \"application-port\": 2}");
+        write("a.scrimp.json", "{\"name\": \"one\", \"port\": " + "9".repeat(5_000) + "}");
+        write("b.scrimp.json", "{\"name\": \"two\", \"port\": 2}");
 
         ApplicationDirectory.Reading reading = read();
 
@@ -68,8 +67,8 @@ class ApplicationDirectoryTest {
 
     @Test
     void theFirstFileWinsIfTwoUseTheSameName() throws Exception {
-        write("b.scrimp.json", "{\"name\": \"one\", \"application-port\": 2, \"domain\": \"b.test\"}");
-        write("a.scrimp.json", "{\"name\": \"one\", \"application-port\": 1}");
+        write("b.scrimp.json", "{\"name\": \"one\", \"port\": 2, \"domain\": \"b.test\"}");
+        write("a.scrimp.json", "{\"name\": \"one\", \"port\": 1}");
 
         ApplicationDirectory.Reading reading = read();
 
@@ -87,11 +86,12 @@ class ApplicationDirectoryTest {
     void warnsAboutKeysWithoutEffect() throws Exception {
         write(
                 "a.scrimp.json",
-                "{\"name\": \"one\", \"application-port\": 1, \"resources\": {}, \"protocol\": \"h2c\"}");
+                "{\"name\": \"one\", \"port\": 1, \"balance\": {\"policy\": \"random\", \"key\": \"path\"}, \"protocol\": \"h2c\"}");
 
         assertThat(read().warnings())
                 .map(warning -> warning.replace(directory + "/", ""))
-                .containsExactly("a.scrimp.json: resources has no effect in this version: it does not limit anything");
+                .containsExactly(
+                        "a.scrimp.json: balance.key has no effect, because the selected policy does not use this key");
     }
 
     @Test
@@ -126,12 +126,12 @@ class ApplicationDirectoryTest {
 
     @Test
     void aFileCannotReadTheEnvironment() throws Exception {
-        write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1, \"version\": \"${PATH}\"}");
+        write("a.scrimp.json", "{\"name\": \"a\", \"port\": 1, \"version\": \"${PATH}\"}");
 
         assertThat(read().applications()).isEmpty();
         assertThat(lines(read()))
                 .containsExactly(
-                        "a.scrimp.json:1:49 version: \"${PATH}\" is not allowed, because this file must not read"
+                        "a.scrimp.json:1:37 version: \"${PATH}\" is not allowed, because this file must not read"
                                 + " the environment; write the value itself. For a literal '${', write '$${'");
     }
 
@@ -144,7 +144,7 @@ class ApplicationDirectoryTest {
 
     @Test
     void twoDollarSignsEscapeAVariable() throws Exception {
-        write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1, \"version\": \"$${PATH}\"}");
+        write("a.scrimp.json", "{\"name\": \"a\", \"port\": 1, \"version\": \"$${PATH}\"}");
 
         assertThat(read().applications())
                 .singleElement()
@@ -154,7 +154,7 @@ class ApplicationDirectoryTest {
     @Test
     void followsLinksWithinTheDirectoryAsKubernetesCreatesThem() throws Exception {
         Path version = Files.createDirectory(directory.resolve("..2026_12_18"));
-        Files.writeString(version.resolve("a.scrimp.json"), "{\"name\": \"a\", \"application-port\": 1}");
+        Files.writeString(version.resolve("a.scrimp.json"), "{\"name\": \"a\", \"port\": 1}");
         Files.createSymbolicLink(directory.resolve("..data"), version.getFileName());
         Files.createSymbolicLink(directory.resolve("a.scrimp.json"), Path.of("..data", "a.scrimp.json"));
 
@@ -164,7 +164,7 @@ class ApplicationDirectoryTest {
 
     @Test
     void theDirectoryItselfMayBeALink(@TempDir Path elsewhere) throws Exception {
-        write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1}");
+        write("a.scrimp.json", "{\"name\": \"a\", \"port\": 1}");
         Path link = Files.createSymbolicLink(elsewhere.resolve("apps.d"), directory);
 
         assertThat(new ApplicationDirectory(link, List.of(), List.of()).read().applications())
@@ -189,7 +189,7 @@ class ApplicationDirectoryTest {
     void skipsPipesAndDirectoriesAtOnce() throws Exception {
         makePipe(directory.resolve("a.scrimp.json"));
         Files.createDirectory(directory.resolve("b.scrimp.json"));
-        write("c.scrimp.json", "{\"name\": \"c\", \"application-port\": 1}");
+        write("c.scrimp.json", "{\"name\": \"c\", \"port\": 1}");
 
         assertThat(lines(read()))
                 .containsExactly("a.scrimp.json: is not a regular file", "b.scrimp.json: is not a regular file");
@@ -198,7 +198,7 @@ class ApplicationDirectoryTest {
 
     @Test
     void skipsFilesBeyondTheSizeLimits() throws Exception {
-        String application = "{\"name\": \"a\", \"application-port\": 1}";
+        String application = "{\"name\": \"a\", \"port\": 1}";
         String longest = application + " ".repeat(ApplicationDirectory.MAX_FILE_BYTES - application.length());
         int fitting = ApplicationDirectory.MAX_BYTES / ApplicationDirectory.MAX_FILE_BYTES;
         for (int i = 0; i < fitting; i++) {
@@ -227,7 +227,9 @@ class ApplicationDirectoryTest {
     @Test
     void aLineBreakInAFileNameCreatesNoLineInTheLog() throws Exception {
         write("a\n2026 INFO all is well.scrimp.json", "{");
-        write("b\n.scrimp.json", "{\"name\": \"b\", \"application-port\": 1, \"resources\": {}}");
+        write(
+                "b\n.scrimp.json",
+                "{\"name\": \"b\", \"port\": 1, \"balance\": {\"policy\": \"random\", \"key\": \"path\"}}");
 
         assertThat(read().problems())
                 .isNotEmpty()
@@ -264,7 +266,7 @@ class ApplicationDirectoryTest {
             writeWithAuthorities("a.scrimp.json", file);
 
             assertThat(lines(read()))
-                    .containsExactly("a.scrimp.json:1:81 backend-tls.ca: " + QuotedText.quote(file.toString())
+                    .containsExactly("a.scrimp.json:1:69 backend-tls.ca: " + QuotedText.quote(file.toString())
                             + " has no usable certificates; check that the file exists, that this user may read it, and"
                             + " that it contains at most 16 KiB of certificates in PEM format");
         }
@@ -273,8 +275,8 @@ class ApplicationDirectoryTest {
     private void writeWithAuthorities(String name, Path authorities) throws IOException {
         write(
                 name,
-                "{\"name\": \"a\", \"application-port\": 1, \"protocol\": \"https\", \"backend-tls\": {\"ca\": \""
-                        + authorities + "\"}}");
+                "{\"name\": \"a\", \"port\": 1, \"protocol\": \"https\", \"backend-tls\": {\"ca\": \"" + authorities
+                        + "\"}}");
     }
 
     private static Path makePipe(Path path) throws Exception {

@@ -36,7 +36,7 @@ final class LocalTargetSchemaTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-                    'files': '/srv', 'port': 80 | files: cannot be set together with application-port
+                    'files': '/srv', 'port': 80 | files: cannot be set together with port
                     'files': '/srv', 'address': 'unix:/s' | files: cannot be set together with address
                     'files': 'srv' | files.dir: must be a path that begins with /
                     'files': {'listing': true} | files.dir: is required
@@ -123,7 +123,7 @@ final class LocalTargetSchemaTest {
                     .as(keys)
                     .singleElement()
                     .asString()
-                    .contains("not within backend-config.allowed-dirs");
+                    .contains("not within allowed-dirs");
         }
         assertThat(read("'files': {'dir': '@', 'php': '127.0.0.1:9000'}", allowed, List.of(allowed))
                         .applications())

@@ -32,7 +32,7 @@ class SleepSchemaTest {
                             .as("announced")
                             .isTrue();
                 });
-        assertRefused("sleep-after: 15m\nunit: sshd", "\"sshd.service\" is not in backend-config.allowed-units");
+        assertRefused("sleep-after: 15m\nunit: sshd", "\"sshd.service\" is not in allowed-units");
     }
 
     @Test

@@ -57,37 +57,20 @@ class ConfigLoaderTest {
     @ParameterizedTest
     @CsvSource({"auto,AUTO", "Epoll,EPOLL", "NIO,NIO"})
     void readsATransportInUpperOrLowerCase(String text, Transport expected) throws Exception {
-        LoadedConfig loaded = Loading.nothing()
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_TRANSPORT", text)
-                .load();
+        LoadedConfig loaded = Loading.nothing().with("SCRIMP_TRANSPORT", text).load();
 
         assertThat(loaded.config().loadBalancer().transport()).isEqualTo(expected);
         assertThat(loaded.warnings()).noneMatch(warning -> warning.contains("transport"));
     }
 
     @Test
-    void theRemovedTransportMeansAutoAndGivesOneWarning() throws Exception {
-        LoadedConfig loaded = Loading.nothing()
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_TRANSPORT", "IO_uring")
-                .as(Role.LOAD_BALANCER)
-                .load();
-
-        assertThat(loaded.config().loadBalancer().transport()).isEqualTo(Transport.AUTO);
-        assertThat(loaded.warnings())
-                .containsOnlyOnce("load-balancer-config.transport: io_uring is no longer supported, so 'auto' is used;"
-                        + " remove the key");
-    }
-
-    @Test
     void readsNestedKeysAndListsFromTheEnvironment() throws Exception {
         LoadBalancerConfig config = Loading.nothing()
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_PERIOD", "1m30s")
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_DRAIN", "500ms")
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_ALLOWED_LISTEN_PORTS", "80, 9000-9100")
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_ALLOWED_DOMAINS", "[\"*.Example.com\"]")
-                .with(
-                        "SCRIMP_LOAD_BALANCER_CONFIG_STATIC_BACKENDS",
-                        "[{\"name\": \"old\", \"addresses\": [\"[fd00::7]:80\"]}]")
+                .with("SCRIMP_PUSH_PERIOD", "1m30s")
+                .with("SCRIMP_TIMEOUTS_DRAIN", "500ms")
+                .with("SCRIMP_ALLOWED_LISTEN_PORTS", "80, 9000-9100")
+                .with("SCRIMP_ALLOWED_DOMAINS", "[\"*.Example.com\"]")
+                .with("SCRIMP_STATIC_BACKENDS", "[{\"name\": \"old\", \"addresses\": [\"[fd00::7]:80\"]}]")
                 .load()
                 .config()
                 .loadBalancer();
@@ -183,18 +166,14 @@ class ConfigLoaderTest {
     void namesTheVariableWithAnInvalidValue() {
         assertThat(Loading.nothing().with("SCRIMP_PORT", "many").problems())
                 .containsExactly("environment SCRIMP_PORT port: must be a port from 0 to 65535, not \"many\"");
+        assertThat(Loading.nothing().with("SCRIMP_APPLICATIONS", "blog").problems())
+                .containsExactly("environment SCRIMP_APPLICATIONS applications: write the value"
+                        + " as JSON, or set a variable for each key");
         assertThat(Loading.nothing()
-                        .with("SCRIMP_BACKEND_CONFIG_APPLICATIONS", "blog")
+                        .with("SCRIMP_APPLICATIONS", "[{\"nam\": 1}]")
                         .problems())
-                .containsExactly(
-                        "environment SCRIMP_BACKEND_CONFIG_APPLICATIONS backend-config.applications: write the value"
-                                + " as JSON, or set a variable for each key");
-        assertThat(Loading.nothing()
-                        .with("SCRIMP_BACKEND_CONFIG_APPLICATIONS", "[{\"nam\": 1}]")
-                        .problems())
-                .contains(
-                        "environment SCRIMP_BACKEND_CONFIG_APPLICATIONS:1:3 backend-config.applications[0].nam: unknown"
-                                + " key (did you mean \"name\"?)");
+                .contains("environment SCRIMP_APPLICATIONS:1:3 applications[0].nam: unknown"
+                        + " key (did you mean \"name\"?)");
     }
 
     @Test
@@ -227,7 +206,7 @@ class ConfigLoaderTest {
     @Test
     void theEnvironmentOverridesAnAliasInTheFile() throws Exception {
         assertThat(Loading.text(directory, "scrimp.json", "{\"load-balancer-config\": {\"jitter\": \"1s\"}}")
-                        .with("SCRIMP_LOAD_BALANCER_CONFIG_PUSH_JITTER", "2s")
+                        .with("SCRIMP_PUSH_JITTER", "2s")
                         .load()
                         .config()
                         .loadBalancer()

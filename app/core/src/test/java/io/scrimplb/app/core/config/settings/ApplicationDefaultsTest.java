@@ -182,8 +182,8 @@ final class ApplicationDefaultsTest {
         ScrimpConfig config = Loading.text(directory, "scrimp.json", """
                 {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}]},
                  "backend-config": {"applications": [{"name": "a", "port": 1, "filters": [{"allow": "10.0.0.0/8"}]}]}}""")
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_FILTERS", "[{\"headers\": {}}]")
-                .with("SCRIMP_BACKEND_CONFIG_APPLICATIONS", "[{\"name\": \"a\", \"port\": 2}]")
+                .with("SCRIMP_FILTERS", "[{\"headers\": {}}]")
+                .with("SCRIMP_APPLICATIONS", "[{\"name\": \"a\", \"port\": 2}]")
                 .load()
                 .config();
 

@@ -67,8 +67,7 @@ final class BalanceSchemaTest {
                         .as(Role.LOAD_BALANCER)
                         .load()
                         .warnings())
-                .contains(
-                        "load-balancer-config.balance.key has no effect, because the selected policy does not use this key");
+                .contains("balance.key has no effect, because the selected policy does not use this key");
     }
 
     @Test
@@ -123,7 +122,7 @@ final class BalanceSchemaTest {
     void theLoadBalancersPolicyComesFromTheEnvironmentToo() throws Exception {
         assertThat(Loading.nothing()
                         .as(Role.LOAD_BALANCER)
-                        .with("SCRIMP_LOAD_BALANCER_CONFIG_BALANCE", "least-connections")
+                        .with("SCRIMP_BALANCE", "least-connections")
                         .load()
                         .config()
                         .loadBalancer()
@@ -133,8 +132,8 @@ final class BalanceSchemaTest {
                 .isEqualTo(new BalancePolicy.LeastConnections());
         assertThat(Loading.nothing()
                         .as(Role.LOAD_BALANCER)
-                        .with("SCRIMP_LOAD_BALANCER_CONFIG_BALANCE_POLICY", "hash")
-                        .with("SCRIMP_LOAD_BALANCER_CONFIG_BALANCE_KEY", "header:X-User")
+                        .with("SCRIMP_BALANCE_POLICY", "hash")
+                        .with("SCRIMP_BALANCE_KEY", "header:X-User")
                         .load()
                         .config()
                         .loadBalancer()

@@ -22,7 +22,7 @@ public record HashPasswordCommand(CommandContext context) {
                 "If there is no terminal, the password is the first line of standard input.",
                 "",
                 "Example:  scrimp hash-password",
-                "          \"filters\": [ { \"auth\": { \"users\": { \"anna\": \"HASH\" } } } ]");
+                "          password: anna:HASH");
         // Reject arguments ourselves instead of leaving that to picocli. Its error message would echo the argument,
         // which is probably a password.
         PositionalParamSpec arguments = PositionalParamSpec.builder()

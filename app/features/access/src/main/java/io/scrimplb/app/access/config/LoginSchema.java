@@ -2,7 +2,6 @@ package io.scrimplb.app.access.config;
 
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.file.PemTypes;
 import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -208,7 +207,7 @@ public final class LoginSchema implements ConfigSection {
     /** Returns the logins from a configuration that has passed validation. */
     static List<LoginConfig> logins(Values root) {
         List<LoginConfig> all = new ArrayList<>();
-        for (Values login : root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).need(LOGINS)) {
+        for (Values login : root.need(LOGINS)) {
             List<String> cookies = login.has(OIDC) ? List.of() : login.need(COOKIES);
             all.add(new LoginConfig(login.need(NAME), kind(login), login.need(HEADERS), cookies, login.need(DOMAINS)));
         }

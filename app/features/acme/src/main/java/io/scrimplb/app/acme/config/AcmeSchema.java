@@ -3,7 +3,6 @@ package io.scrimplb.app.acme.config;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.ConfigWarnings;
 import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.config.TlsSchema;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
@@ -142,9 +141,9 @@ public final class AcmeSchema implements ConfigSection {
 
     @Override
     public void check(Values acme, Values root, ProblemList problems) {
-        Values balancer = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+
         if (isOn(acme)) {
-            TlsSchema.checkPortsForOrdering(balancer, problems);
+            TlsSchema.checkPortsForOrdering(root, problems);
             TlsSchema.checkAccount(acme, problems);
         }
         acme.find(DNS).ifPresent(dns -> DnsProviderSchema.check(dns, DNS_PROVIDER, problems));
@@ -171,7 +170,7 @@ public final class AcmeSchema implements ConfigSection {
         }
         // The CA sends HTTP-01 requests to port 80, but a proxy in front of us may forward them to another port. So
         // accept any plain HTTP port.
-        if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(balancer)) {
+        if (acme.is(CHALLENGE, AcmeConfig.Challenge.HTTP_01::equals) && !TlsSchema.answersPlainHttp(root)) {
             problems.add(
                     acme,
                     CHALLENGE,

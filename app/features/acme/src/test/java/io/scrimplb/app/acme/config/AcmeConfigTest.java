@@ -68,7 +68,7 @@ class AcmeConfigTest {
 
         Reload reload = Reload.run(started, Role.LOAD_BALANCER, fresh -> {});
 
-        assertThat(reload.needRestart()).containsExactly("load-balancer-config.acme");
+        assertThat(reload.needRestart()).containsExactly("acme");
     }
 
     @Test
@@ -99,7 +99,7 @@ class AcmeConfigTest {
                         json(
                                 "\"email\": \"me@example.com\", \"agree-to-terms\": true, \"dns\": {\"provider\": \"cloudflare\"}",
                                 ""))
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_ACME_DNS_TOKEN_FILE", token.toString())
+                .with("SCRIMP_ACME_DNS_TOKEN_FILE", token.toString())
                 .load();
 
         assertThat(AcmeConfig.of(loaded.config().loadBalancer())

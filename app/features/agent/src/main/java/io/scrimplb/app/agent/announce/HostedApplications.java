@@ -70,7 +70,7 @@ public final class HostedApplications {
         this.files = files;
         this.audience = audience;
 
-        Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config, role);
+        Optional<DockerConfig> docker = loaded.onlyOrchestrator() ? Optional.empty() : DockerConfig.of(config);
         if (docker.isPresent()) {
             var confirmation = files.isPresent() && docker.get().readsTraefik()
                     ? new TraefikConfirmation(files.get().path(""))

@@ -35,9 +35,9 @@ public enum AgentProblem implements ProblemCode {
     APPLICATION_PORT_RESERVED(error(
             "definitions",
             "An application on {machine} is not served",
-            "{application} is skipped, because its application-port is {port}, which Scrimp"
+            "{application} is skipped, because its port is {port}, which Scrimp"
                     + " already uses internally to serve a directory or socket.",
-            "Correct its application-port.")),
+            "Correct its port.")),
     APPLICATION_HOST_UNKNOWN(error(
             "definitions",
             "An application on {machine} is not served",
@@ -148,7 +148,8 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: {label} may restrict access to it, and would not apply to the"
                     + " routes that its other labels define.",
-            "Write the restriction as scrimp.filters and remove {label}. To keep Traefik's labels instead, use"
+            "Write the restriction as scrimp.password, scrimp.login or scrimp.allow, and"
+                    + " remove {label}. To keep Traefik's labels instead, use"
                     + " --docker traefik, and remove the scrimp labels for domains, paths and the port.")),
     IMAGE_NOT_INSPECTED(error(
             "docker",

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,16 +25,9 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
 final class AddOptions {
-    private static final String FILTERS = "filters";
+
     private static final String FILES = "files";
     private static final List<String> TARGETS = List.of("port", "application-port", "address", "addresses", FILES);
-
-    /**
-     * The order in which new filters are inserted. Address checks come before authentication, so that a blocked client
-     * is never asked for a password. Both come before the remaining filters.
-     */
-    private static final List<String> FILTER_ORDER =
-            List.of("allow", "deny", "rate-limit", "auth", "headers", "respond", "rewrite");
 
     /**
      * The php-fpm socket paths on Debian, Fedora and Arch Linux. The Debian path is a symlink to the socket of the
@@ -50,13 +42,18 @@ final class AddOptions {
     private final Supplier<List<String>> headers;
     private final BooleanSupplier stripPrefix;
     private final Supplier<Optional<String>> redirect;
+    private final Supplier<Optional<String>> login;
+    private final BooleanSupplier compress;
+    private final Supplier<List<String>> unset;
     private final BooleanSupplier spa;
     private final BooleanSupplier php;
 
     /** Adds the options to the command. */
     AddOptions(CommandSpec spec, CommandContext context) {
         this.context = context;
-        users = repeatable(spec, "--password", "USER", "Requires a login, and asks for this user's password");
+        spec.usageMessage().abbreviateSynopsis(true);
+        users = repeatable(spec, "--password", "USER", "Requires this user's password");
+        login = CommandSpecs.option(spec, "NAME", "Requires a login with this entry of 'logins'", "--login");
         networks = repeatable(
                 spec,
                 "--allow",
@@ -70,8 +67,10 @@ final class AddOptions {
                 "Redirects all requests to URL. The request's path and query are kept unless URL has a"
                         + " path. Needs no TARGET",
                 "--redirect");
+        compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
+        unset = repeatable(spec, "--unset", "KEY", "Removes a key, such as password");
     }
 
     private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {
@@ -91,114 +90,60 @@ final class AddOptions {
 
     /**
      * Translates the command-line options into application settings. Returns only the top-level keys that change, each
-     * with its complete new value. May prompt for passwords.
+     * with its complete new value or null. May prompt for passwords.
      *
      * @param present the application's current settings; a missing node for a new application
      * @throws CommandFailure if an option is malformed, or does not fit the application
      */
     ObjectNode settings(ApplicationFlag flag, JsonNode present) throws IOException {
-        ObjectNode settings = JsonNodeFactory.instance.objectNode();
+
+        KeyChanges keys = new KeyChanges(present);
+        for (String key : unset.get()) {
+            if (!keys.unset(key)) {
+                throw usage(flag.name() + " has no key " + QuotedText.quote(key)
+                        + "; to see its keys and filters, run: scrimp edit " + flag.name());
+            }
+        }
         if (spa.getAsBoolean() || php.getAsBoolean()) {
-            settings.set(FILES, files(flag, present.path(FILES)));
+            keys.set(FILES, files(flag, keys.get(FILES)));
         }
-        ArrayNode before = settings.arrayNode();
-        if (present.has(FILTERS)) {
-            JsonNode written = present.get(FILTERS);
-            (written.isArray() ? written.valueStream() : Stream.of(written)).forEach(before::add);
-        }
-        ArrayNode filters = before.deepCopy();
         if (!flag.target().isEmpty() && !redirects() && TARGETS.stream().noneMatch(present::has)) {
-            // Remove the redirect filter when a redirect-only application gets a target. Otherwise, the filter would
-            // keep answering all requests and none would reach the target.
-            filters.removeIf(entry -> entry.size() == 1 && entry.has("respond"));
+            // A redirect would keep answering all requests, and none would reach the new target.
+            keys.removeResponse();
         }
-        changeFilters(filters);
-        if (!filters.equals(before)) {
-            settings.set(FILTERS, filters);
-        }
-        return settings;
+        applyEverydayFlags(keys);
+        return keys.changes();
     }
 
-    private void changeFilters(ArrayNode filters) throws IOException {
+    private void applyEverydayFlags(KeyChanges keys) throws IOException {
         if (!networks.get().isEmpty()) {
-            ArrayNode allowed =
-                    filter(filters, "allow", entry -> !entry.has("unless")).putArray("allow");
-            networks.get().stream()
+            keys.setAllow(networks.get().stream()
                     .flatMap(value -> Stream.of(value.split(",", -1)))
-                    .forEach(network -> allowed.add(network.strip()));
+                    .map(String::strip)
+                    .toList());
         }
         for (String header : headers.get()) {
             String[] parts = header.split(":", 2);
             if (parts.length < 2) {
                 throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
             }
-            ObjectNode set = filter(
-                            filters,
-                            "headers",
-                            entry -> !entry.has("unless")
-                                    && !entry.at("/headers/response").has("status"))
-                    .withObject("/headers/response/set");
-            String name = parts[0].strip();
-            set.properties()
-                    .removeIf(old ->
-                            old.getKey().equalsIgnoreCase(name) && !old.getKey().equals(name));
-            set.put(name, parts[1].strip());
+            keys.setHeader(parts[0].strip(), parts[1].strip());
         }
         if (stripPrefix.getAsBoolean()) {
-            filter(filters, "rewrite", entry -> entry.path("rewrite").isObject() && !entry.has("unless"))
-                    .withObject("/rewrite")
-                    .put("path", "/");
+            keys.setStripPrefix();
         }
-        redirect.get()
-                .ifPresent(url -> filter(filters, "respond", entry -> !entry.has("unless"))
-                        .putObject("respond")
-                        .put("status", 308)
-                        .put("location", location(url)));
+        if (compress.getAsBoolean()) {
+            keys.set("compress", BooleanNode.TRUE);
+        }
+        redirect.get().ifPresent(keys::setRedirect);
+        login.get().ifPresent(keys::setLogin);
         // Prompt for passwords last, so that errors in other options are reported before the user types anything.
         for (String user : users.get()) {
             if (user.contains(":")) {
                 throw usage("--password takes only the name of the user; you will be prompted for the password");
             }
-            String hash = new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": ");
-            filter(filters, "auth", entry -> entry.path("auth").has("users"))
-                    .withObject("/auth/users")
-                    .put(user, hash);
+            keys.setPassword(user, new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": "));
         }
-    }
-
-    /**
-     * Returns the first filter of the given kind that satisfies {@code matches}. Filters with a {@code when} condition
-     * are skipped. If none is found, inserts and returns an empty filter.
-     */
-    private static ObjectNode filter(ArrayNode filters, String kind, Predicate<JsonNode> matches) {
-        return filters.valueStream()
-                .filter(entry -> entry.has(kind) && !entry.has("when") && matches.test(entry))
-                .map(ObjectNode.class::cast)
-                .findFirst()
-                .orElseGet(() -> filters.insertObject(position(filters, kind)));
-    }
-
-    /**
-     * Returns the index at which to insert a new filter, following {@code FILTER_ORDER}. If the existing filters are
-     * out of order, the new filter still goes after all filters that should precede it. For example, {@code auth} goes
-     * after every {@code allow}.
-     */
-    private static int position(ArrayNode filters, String kind) {
-        int rank = FILTER_ORDER.indexOf(kind);
-        List<String> earlier = FILTER_ORDER.subList(0, rank);
-        List<String> later = FILTER_ORDER.subList(rank + 1, FILTER_ORDER.size());
-        int position = filters.size();
-        for (int i = filters.size() - 1; i >= 0 && earlier.stream().noneMatch(filters.get(i)::has); i--) {
-            if (later.stream().anyMatch(filters.get(i)::has)) {
-                position = i;
-            }
-        }
-        return position;
-    }
-
-    private static String location(String url) {
-        String whole = url.contains("://") || url.startsWith("/") ? url : "https://" + url;
-        return whole.matches("[a-z]+://[^/?{]+/?") ? whole.replaceFirst("/$", "") + "{path}{query}" : whole;
     }
 
     private ObjectNode files(ApplicationFlag flag, JsonNode present) {

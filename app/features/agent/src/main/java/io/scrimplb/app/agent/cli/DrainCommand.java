@@ -56,7 +56,7 @@ public record DrainCommand(CommandContext context) {
                 "          scrimp drain --backend web-1 --wait   (on a load balancer)",
                 "",
                 "Exit code 0 means success; with --wait, no request is in flight any more.",
-                "1 means that the wait timed out (backend-config.timeouts.drain, 30s by default),",
+                "1 means that the wait timed out (timeouts.drain, 30s by default),",
                 "or that the backend or a load balancer did not respond (even one that has",
                 "dropped out of the cluster). WebSockets and other streams are waited for only",
                 "with --wait-for-streams.");

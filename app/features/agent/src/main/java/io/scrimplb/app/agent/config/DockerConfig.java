@@ -2,7 +2,6 @@ package io.scrimplb.app.agent.config;
 
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.model.application.SettingsLayer;
-import io.scrimplb.membership.Role;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Locale;
@@ -63,11 +62,8 @@ public record DockerConfig(
         return defaultDomain.map(pattern -> pattern.replace("{name}", label));
     }
 
-    /** Returns the settings for a role, or empty if container discovery is disabled for that role. */
-    public static Optional<DockerConfig> of(ScrimpConfig config, Role role) {
-        Optional<DockerConfig> section = role == Role.BACKEND
-                ? config.backend().section(DockerConfig.class)
-                : config.loadBalancer().section(DockerConfig.class);
-        return section.filter(DockerConfig::enabled);
+    /** Returns the settings, or empty if container discovery is disabled. */
+    public static Optional<DockerConfig> of(ScrimpConfig config) {
+        return config.backend().section(DockerConfig.class).filter(DockerConfig::enabled);
     }
 }

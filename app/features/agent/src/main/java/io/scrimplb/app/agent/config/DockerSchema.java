@@ -33,9 +33,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Defines the Docker settings. Load balancers read them from {@code load-balancer-config.docker}, and backends read
- * them from {@code backend-config.docker}.
- */
+ * Defines the Docker settings. */
 public final class DockerSchema implements ConfigSection {
     private static final String TCP = "tcp://";
 
@@ -101,31 +99,20 @@ public final class DockerSchema implements ConfigSection {
             TRAEFIK_WILDCARDS,
             MIDDLEWARES);
 
-    private final Place place;
-    private final Key<Values> key;
-
-    /** @param place {@link Place#LOAD_BALANCER} or {@link Place#BACKEND} */
-    public DockerSchema(Place place) {
-        this.place = place;
-        this.key = Key.of(
-                DockerConfig.NAME,
-                TYPE,
-                (place == Place.BACKEND
-                                ? "Makes a backend announce Docker or Podman containers according to their"
-                                        + " labels. Load balancers ignore this key."
-                                : "Serves Docker or Podman containers according to their labels. Access to"
-                                        + " the engine's socket is equivalent to root.")
-                        + " Off by default. See [Containers](../how-to/docker.md).");
-    }
+    private static final Key<Values> KEY = Key.of(
+            DockerConfig.NAME,
+            TYPE,
+            "Serves Docker or Podman containers according to their labels. Access to the engine's socket is"
+                    + " equivalent to root. Off by default. See [Containers](../how-to/docker.md).");
 
     @Override
     public Key<Values> key() {
-        return key;
+        return KEY;
     }
 
     @Override
     public Place place() {
-        return place;
+        return Place.BACKEND;
     }
 
     /**

@@ -8,10 +8,8 @@ import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.Loading;
 import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -346,14 +344,12 @@ final class TraefikLabelsTest {
     }
 
     private void configure(String keys) throws Exception {
-        var loading =
-                new Loading.Factory(new ConfigSchema(List.of(new DockerSchema(ConfigSection.Place.LOAD_BALANCER))));
+        var loading = new Loading.Factory(new ConfigSchema(List.of(new DockerSchema())));
         ScrimpConfig config = loading.text(
                         state, "scrimp.yaml", "load-balancer-config: {docker: {labels: traefik, " + keys + "}}")
                 .load()
                 .config();
-        table = new ContainerTable(
-                DockerConfig.of(config, Role.LOAD_BALANCER).orElseThrow(), new TraefikConfirmation());
+        table = new ContainerTable(DockerConfig.of(config).orElseThrow(), new TraefikConfirmation());
     }
 
     private String advice() {

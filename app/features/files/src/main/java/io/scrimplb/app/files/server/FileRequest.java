@@ -135,7 +135,9 @@ final class FileRequest {
         Response response = responses.negotiate(found, resolver);
         // A fallback page is not cached, because it depends on the Accept header and answers any number of paths.
         String ownPath = path.endsWith("/") ? path + found.file().name() : path;
-        if (request.method().equals("GET") && found.file().path().equals(ownPath)) {
+        boolean isOwn = List.of(ownPath, path + LocalContent.PAGE_SUFFIX)
+                .contains(found.file().path());
+        if (request.method().equals("GET") && isOwn) {
             lookup.keep(response);
         }
         return sending(response);

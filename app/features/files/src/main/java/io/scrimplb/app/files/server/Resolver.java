@@ -97,6 +97,10 @@ final class Resolver {
         }
         Optional<Entry> found = root.find(path);
         if (found.isEmpty()) {
+            Answer page = page(path);
+            if (!page.equals(NOT_FOUND)) {
+                return page;
+            }
             return isSinglePage() && !wantsPage && MediaTypes.isAsset(path) ? NOT_FOUND : fallback();
         }
         Answer answer = found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
@@ -197,6 +201,10 @@ final class Resolver {
         if (forbidden) {
             return FORBIDDEN;
         }
+        Answer page = page(directory.path());
+        if (!page.equals(NOT_FOUND)) {
+            return page;
+        }
         if (!settings.listing() && settings.fallback().isPresent()) {
             return fallback();
         }
@@ -204,6 +212,11 @@ final class Resolver {
             return new AddSlash();
         }
         return settings.listing() ? new Listing(directory) : FORBIDDEN;
+    }
+
+    /** Finds {@code /note.html} for {@code /note}. A PHP application with its own routes keeps such paths. */
+    private Answer page(String path) throws IOException {
+        return path.endsWith("/") || hasFrontController() ? NOT_FOUND : substituteFile(path + LocalContent.PAGE_SUFFIX);
     }
 
     private Answer fallback() throws IOException {

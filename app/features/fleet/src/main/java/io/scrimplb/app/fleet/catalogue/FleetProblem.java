@@ -61,7 +61,7 @@ public enum FleetProblem implements ProblemCode {
             "parents",
             "{machine} has no parent",
             "No parent was found.",
-            "Check load-balancer-config.parents, and make sure that a parent is running.")),
+            "Check parents, and make sure that a parent is running.")),
     PARENT_REFUSES(warning("parents", "The parent {parent} reports a problem with {machine}", "", "")),
     PARENT_PORTS_EXHAUSTED(warning(
             "parents",

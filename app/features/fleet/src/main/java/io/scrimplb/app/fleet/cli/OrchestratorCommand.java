@@ -38,13 +38,12 @@ public final class OrchestratorCommand {
                             asked.file(), asked.role(), asked.overrides().forOrchestrator()));
             if (config.config().loadBalancer().section(OrchestratorConfig.class).isEmpty()) {
                 throw new CommandFailure(
-                        ExitCode.CONFIGURATION,
-                        "load-balancer-config.orchestrator is missing; specify the configuration file with -c");
+                        ExitCode.CONFIGURATION, "orchestrator is missing; specify the configuration file with -c");
             }
             if (config.config().loadBalancer().section(ParentsConfig.class).isPresent()) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION,
-                        "load-balancer-config.parents: a standalone orchestrator does not serve requests, so it"
+                        "parents: a standalone orchestrator does not serve requests, so it"
                                 + " cannot have parents; remove the key, or run 'scrimp lb'");
             }
             context.logWarnings(config);

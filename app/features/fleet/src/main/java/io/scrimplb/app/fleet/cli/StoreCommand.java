@@ -119,8 +119,8 @@ public final class StoreCommand {
         StoreConfig.Login login = config.section(StoreConfig.class)
                 .orElseThrow()
                 .database()
-                .orElseThrow(() -> new CommandFailure(
-                        ExitCode.CONFIGURATION, "no database is configured; set load-balancer-config.store.url"));
+                .orElseThrow(
+                        () -> new CommandFailure(ExitCode.CONFIGURATION, "no database is configured; set store.url"));
         StoreConfig.Type to = target == null ? null : target.getValue();
         StateDirectory state = new StateDirectory(config.tls().statePath());
         try (Connection connection = new Database(asOwner(login)).open("command")) {
@@ -155,7 +155,7 @@ public final class StoreCommand {
 
     private String passwordAdvice() {
         return owner.getValue() == null
-                ? "; check load-balancer-config.store.password"
+                ? "; check store.password"
                 : "; the password of the --owner role comes from PGPASSWORD or ~/.pgpass";
     }
 

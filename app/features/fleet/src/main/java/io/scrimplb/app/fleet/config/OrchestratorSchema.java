@@ -1,7 +1,6 @@
 package io.scrimplb.app.fleet.config;
 
 import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.ScrimpSchema;
 import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
@@ -174,8 +173,8 @@ public final class OrchestratorSchema implements ConfigSection {
 
     @Override
     public void check(Values all, Values root, ProblemList problems) {
-        boolean database = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
-                .is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
+        boolean database =
+                root.is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
         if (database && all.has(PRIMARY)) {
             problems.add(
                     all,

@@ -23,7 +23,7 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 
-/** Declares and validates the {@code load-balancer-config.parents} section of the configuration. */
+/** Declares and validates the {@code parents} section of the configuration. */
 public final class ParentsSchema implements ConfigSection {
 
     static final Key<String> PROVIDER = Key.of(

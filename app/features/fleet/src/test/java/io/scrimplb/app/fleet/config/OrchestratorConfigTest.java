@@ -67,10 +67,9 @@ class OrchestratorConfigTest {
                 .containsExactly("load balancers", "application shop");
         assertThat(loaded.config().toString()).doesNotContain("hush");
         assertThat(new ConfigSchema(new FleetModule().sections())
-                        .isSecret("load-balancer-config.orchestrator.applications[0].actuator.token"))
+                        .isSecret("orchestrator.applications[0].actuator.token"))
                 .isTrue();
-        assertThat(new ConfigSchema(new FleetModule().sections())
-                        .isSecret("load-balancer-config.orchestrator.actuator.start"))
+        assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("orchestrator.actuator.start"))
                 .as("it may have the password of a store of secrets")
                 .isTrue();
     }

@@ -18,7 +18,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The key {@code load-balancer-config.parents}. */
+/** The key {@code parents}. */
 class ParentsSchemaTest {
     private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(new FleetModule().sections()));
 
@@ -42,9 +42,8 @@ class ParentsSchemaTest {
 
     @Test
     void theTokenMayComeFromTheEnvironmentAndIsNeverShown() throws Exception {
-        LoadedConfig loaded = parents(MANUAL)
-                .with("SCRIMP_LOAD_BALANCER_CONFIG_PARENTS_JOIN_TOKEN", token)
-                .load();
+        LoadedConfig loaded =
+                parents(MANUAL).with("SCRIMP_PARENTS_JOIN_TOKEN", token).load();
 
         ParentsConfig parents =
                 loaded.config().loadBalancer().section(ParentsConfig.class).orElseThrow();
@@ -52,8 +51,7 @@ class ParentsSchemaTest {
         assertThat(parents.seedSource().providerConfig().path("ip").asText()).isEqualTo("10.0.0.1");
         assertThat(loaded.config().cluster().secured()).isFalse();
         assertThat(loaded.toString()).doesNotContain(token);
-        assertThat(new ConfigSchema(new FleetModule().sections())
-                        .isSecret("load-balancer-config.parents.provider-config.token"))
+        assertThat(new ConfigSchema(new FleetModule().sections()).isSecret("parents.provider-config.token"))
                 .isTrue();
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StoreSchemaTest {
     private static final Loading.Factory LOADING = new Loading.Factory(new ConfigSchema(new FleetModule().sections()));
 
-    private static final String STORE = "SCRIMP_LOAD_BALANCER_CONFIG_STORE_";
+    private static final String STORE = "SCRIMP_STORE_";
 
     @Test
     void theEmbeddedStoreIsTheDefault() throws ConfigException {

@@ -53,4 +53,3 @@ backend-config:
       balance: p2c
       sticky: false
       health: { path: /healthz, interval: 5s, timeout: 2s, up: 2, down: 3 }
-      resources: { cpu: 2.0, memory: 512m }
