@@ -53,7 +53,8 @@ class Process:
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                env=environment,
+                # Several load balancers may run at once, and only one of them can have port 80.
+                env={**(environment or os.environ), "SCRIMP_PORT_FALLBACK": "true"},
                 start_new_session=True,
                 preexec_fn=_prepare(cpu),
             )

@@ -17,6 +17,12 @@ public record Placement(long number, State state, List<String> urls, List<String
         FREE,
         SERVED,
         REFUSED,
+        /** A check found no fault, but could not verify everything. */
+        UNVERIFIED,
+        /** A check found that only a certificate is missing, and that it is being obtained. */
+        PENDING,
+        /** A check found something that the operator has to fix. */
+        FAULTY,
         /** A removal has reopened routes that were closed. */
         RELEASED
     }

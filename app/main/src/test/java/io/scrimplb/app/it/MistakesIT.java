@@ -3,6 +3,8 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -13,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,6 +44,66 @@ class MistakesIT {
                 "lb.json", "{\"bind-address\": \"8.8.8.8\", \"provider\": \"dummy\", \"admin-address\": \"off\"}");
         Scrimp lb = rig.scrimp("lb", "-c", file.toString()).run();
         assertThat(onlyComplaint(lb, CONFIGURATION)).contains("bind-address", "8.8.8.8", "secret");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void theProgramThatHasTheHttpPortIsNamedAndNothingStarts() throws Exception {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Scrimp lb = rig.scrimp(
+                            "lb",
+                            "-c",
+                            write("lb.yaml", "{bind-address: 127.0.0.1, port: 0}")
+                                    .toString())
+                    .property(ListenDefaults.HTTP_PORT_PROPERTY, taken.getLocalPort())
+                    .environment("SCRIMP_PORT_FALLBACK", "false")
+                    .run();
+            assertThat(onlyComplaint(lb, PORT))
+                    .contains(
+                            "is in use by java (process "
+                                    + ProcessHandle.current().pid() + ")",
+                            "port-fallback");
+        }
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void addNamesAWrongDnsRecordAndAMissingCertificate() throws Exception {
+        Path chain = directory.resolve("chain.pem");
+        Path key = directory.resolve("key.pem");
+        TestCertificateAuthority.root("root").issue("*.example.com").write(chain, key);
+        Path hosts = write("hosts", "127.0.0.1 good.example.com example.org\n10.254.253.252 wrong.example.com\n");
+        String file = write(
+                        "lb.yaml",
+                        "{bind-address: 127.0.0.1, port: 0, admin-address: '127.0.0.1:0', state-dir: %s, certificates: [{chain: %s, key: %s}]}"
+                                .formatted(directory.resolve("state"), chain, key))
+                .toString();
+        rig.scrimp("lb", "-c", file)
+                .jvm(Rig.smallJvmWith("-Djdk.net.hosts.file=" + hosts))
+                .start()
+                .awaitLog("load balancer ready");
+        String shop = "shop=" + rig.closing(TestEndpoint.named("shop")).port() + "@" + Ports.listen() + ",";
+
+        for (var mistake : Map.of(
+                        "wrong.example.com",
+                        "DNS does not point to a load balancer",
+                        "absent.example.com",
+                        "DNS has no address",
+                        "example.org",
+                        "No certificate covers example.org")
+                .entrySet()) {
+            assertThat(rig.scrimp("add", "-c", file, shop + mistake.getKey())
+                            .run()
+                            .stdout())
+                    .noneMatch(line -> line.contains("is served"))
+                    .anyMatch(line -> line.contains(mistake.getValue()));
+        }
+        assertThat(rig.scrimp("add", "-c", file, shop + "good.example.com")
+                        .run()
+                        .stdout())
+                .anyMatch(line -> line.startsWith("shop is served at https://good.example.com"));
+        assertThat(rig.scrimp("certs", "-c", file).run().stdout())
+                .anyMatch(line -> line.matches("\\*.example.com +file +[0-9-]{10} .*"));
     }
 
     @Test

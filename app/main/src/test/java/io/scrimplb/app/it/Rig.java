@@ -259,6 +259,8 @@ final class Rig implements AfterEachCallback {
         // What one process remembers must not reach another one.
         builder.environment()
                 .put("STATE_DIRECTORY", state.resolve("" + processes.size()).toString());
+        // Several load balancers share the ports of this host.
+        builder.environment().put("SCRIMP_PORT_FALLBACK", "true");
         builder.environment().putAll(environment);
         Scrimp process = closing(new Scrimp(name, builder.start()));
         processes.add(process);

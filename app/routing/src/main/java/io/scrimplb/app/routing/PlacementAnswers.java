@@ -48,6 +48,9 @@ public final class PlacementAnswers implements MembershipEvents {
      */
     @Override
     public void inquired(Member member, Inquiry inquiry) {
+        if (inquiry.question() == Inquiry.Question.CHECKING) {
+            return;
+        }
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }

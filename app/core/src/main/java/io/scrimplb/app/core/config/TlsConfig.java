@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param stateDirectory where ACME certificates are stored; empty for the default
  * @param redirect the port that redirects to HTTPS
  * @param plainPorts the listen ports that never use TLS
+ * @param portFallback whether to use 8080 and 8443 if another program has port 80 or 443
  * @param http2 whether clients may use HTTP/2, with or without TLS
  * @param http3 whether clients may use HTTP/3 on TLS ports
  */
@@ -23,6 +24,7 @@ public record TlsConfig(
         Optional<Path> stateDirectory,
         Redirect redirect,
         List<Integer> plainPorts,
+        boolean portFallback,
         boolean http2,
         boolean http3) {
     public TlsConfig {
@@ -48,12 +50,13 @@ public record TlsConfig(
             return this;
         }
         Ordering on = new Ordering(shared.acmeEmail(), ordering.authorityHost());
-        return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, http2, http3);
+        return new TlsConfig(certificates, on, stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }
 
     /** Returns a copy with the ACME settings and the state directory taken from {@code other}. */
     public TlsConfig withOrderingOf(TlsConfig other) {
-        return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
+        return new TlsConfig(
+                certificates, other.ordering, other.stateDirectory, redirect, plainPorts, portFallback, http2, http3);
     }
 
     /** Returns the directory for all state that must survive a restart. */

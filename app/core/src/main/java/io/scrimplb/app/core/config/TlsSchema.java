@@ -62,6 +62,11 @@ public final class TlsSchema {
             new ListType<>("ports", NetworkTypes.PORT),
             "Listen ports that stay plain HTTP even if there are certificates. If port 80 is listed, it serves the"
                     + " applications whose 'listen-port' is 80 and still redirects all other requests.");
+    static final Key<Boolean> PORT_FALLBACK = Key.of(
+                    "port-fallback",
+                    ScalarTypes.BOOLEAN,
+                    "Uses port 8080 or 8443 if another program has port 80 or 443, instead of refusing to start.")
+            .defaultsTo("false");
     static final Key<Boolean> HTTP2 = Key.of(
                     "http2",
                     ScalarTypes.BOOLEAN,
@@ -102,7 +107,7 @@ public final class TlsSchema {
     static List<Key<?>> keysWith(List<Key<?>> sections) {
         List<Key<?>> keys = new ArrayList<>(List.of(TLS_CHAIN, TLS_KEY, CERTIFICATES));
         keys.addAll(sections);
-        keys.addAll(List.of(STATE_DIR, HTTPS_REDIRECT_PORT, PLAIN_PORTS, HTTP2, HTTP3));
+        keys.addAll(List.of(STATE_DIR, HTTPS_REDIRECT_PORT, PLAIN_PORTS, PORT_FALLBACK, HTTP2, HTTP3));
         return keys;
     }
 
@@ -215,6 +220,7 @@ public final class TlsSchema {
                 balancer.find(STATE_DIR),
                 balancer.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
                 balancer.need(PLAIN_PORTS),
+                balancer.need(PORT_FALLBACK),
                 balancer.need(HTTP2),
                 balancer.need(HTTP3));
     }

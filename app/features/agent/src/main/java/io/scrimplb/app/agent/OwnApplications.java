@@ -106,7 +106,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
      */
     @Override
     public void start() {
-        var unused = hosted.announcer().awaitProbe();
+        hosted.announcer().awaitProbe();
         hosted.tunnels().connect();
     }
 

@@ -31,6 +31,7 @@ import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.config.AlertSchema;
 import io.scrimplb.app.monitoring.console.ConsoleFiles;
 import io.scrimplb.app.monitoring.doctor.BackendChecks;
+import io.scrimplb.app.monitoring.doctor.CheckAnswers;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
@@ -196,6 +197,9 @@ public final class MonitoringModule implements FeatureModule {
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(seeds, to))));
+            to.addListener(new CheckAnswers(
+                    name -> diagnostics.doctorOf(name, seeds, config.tls().ordersCertificates()),
+                    (member, placement) -> cluster.joined().answer(member, placement)));
         });
         balancer.add(monitor, fleet, alerts, machines, pages);
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.main.cli;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.RoleRunner;
+import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.app.core.config.application.DocumentSchema;
 import io.scrimplb.app.core.config.load.LoadedConfig;
@@ -17,6 +18,9 @@ import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.runtime.LoadBalancerProcess;
 import io.scrimplb.app.main.runtime.SignalLoop;
+import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
@@ -27,9 +31,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 
 /** Runs a role in this process until a signal ends it. */
 final class DefaultRoleRunner implements RoleRunner {
+    private static final int SUMMARY_COLUMNS = 60;
+
     private final PrintWriter out;
 
     DefaultRoleRunner(PrintWriter out) {
@@ -49,7 +56,27 @@ final class DefaultRoleRunner implements RoleRunner {
         return run(
                 config,
                 Role.LOAD_BALANCER,
-                (complete, signals) -> LoadBalancerProcess.run(complete, replaces, signals));
+                (complete, signals) -> LoadBalancerProcess.run(complete, replaces, signals, this::printSummary));
+    }
+
+    private void printSummary(ControlStatus status) {
+        if (!Main.interactive()) {
+            return;
+        }
+        String ports = status.listeners().stream()
+                .filter(ListenerStatus::bound)
+                .map(listener -> listener.name() + " (" + listener.protocol() + ")")
+                .collect(Collectors.joining(", "));
+        String names = status.registry().applications().stream()
+                .map(ApplicationStatus::name)
+                .collect(Collectors.joining(", "));
+        out.println("The load balancer is running. Press Ctrl-C to stop it.");
+        out.println("  Ports:         " + (ports.isEmpty() ? "none yet" : ports));
+        out.println("  Applications:  " + (names.isEmpty() ? "none yet" : TextTable.cut(names, SUMMARY_COLUMNS)));
+        out.println(
+                names.isEmpty()
+                        ? "Next, add one in another terminal:  scrimp add blog=3000,blog.example.com"
+                        : "Next, check their ports, DNS and certificates in another terminal:  scrimp doctor");
     }
 
     @Override

@@ -41,6 +41,9 @@ public final class Main {
 
     public static void main(String[] args) {
         setDefaults();
+        if (interactive()) {
+            logForTerminal(args.length > 0 && args[0].equals("lb"));
+        }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         System.exit(
@@ -70,6 +73,17 @@ public final class Main {
         setDefault("org.slf4j.simpleLogger.defaultLogLevel", "warn");
     }
 
+    /** @param summarized whether the command prints a summary, which takes the place of the routine log lines */
+    private static void logForTerminal(boolean summarized) {
+        setDefault("org.slf4j.simpleLogger.showShortLogName", "false");
+        setDefault("org.slf4j.simpleLogger.dateTimeFormat", "HH:mm:ss");
+        if (summarized) {
+            logOnlyWarnings();
+            // The CA's terms of service must still be shown.
+            setDefault("org.slf4j.simpleLogger.log." + RoleCommands.class.getName(), "info");
+        }
+    }
+
     static void setDefault(String property, String value) {
         if (System.getProperty(property) == null) {
             System.setProperty(property, value);
@@ -77,7 +91,7 @@ public final class Main {
     }
 
     /** Returns whether standard output is a terminal. Since Java 22, a console may exist without a terminal. */
-    private static boolean interactive() {
+    static boolean interactive() {
         Console console = System.console();
         if (console == null) {
             return false;

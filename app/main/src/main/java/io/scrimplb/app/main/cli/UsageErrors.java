@@ -58,7 +58,10 @@ final class UsageErrors implements IParameterExceptionHandler {
             boolean flag = word.startsWith("-");
             if (!flag && command.getSubcommands().isEmpty()) {
                 return "unexpected argument '" + clean(word) + "'; '"
-                        + command.getCommandSpec().qualifiedName() + "' takes only " + arguments(command) + "flags";
+                        + command.getCommandSpec().qualifiedName() + "' takes only " + arguments(command) + "flags"
+                        + (command.getCommandName().equals("add")
+                                ? ", as in: scrimp add blog=3000,blog.example.com"
+                                : "");
             }
             return flag ? unknownFlag(word, command) : unknownCommand(word, command);
         }

@@ -18,6 +18,7 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.ProxyEngine;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -100,8 +102,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
      * Runs a load balancer until a signal ends it, or until another process has replaced it.
      *
      * @param replaces whether to replace the running process. Starts normally if there is none
+     * @param onStarted receives the status once the load balancer has started
      */
-    public static void run(LoadedConfig config, boolean replaces, SignalLoop signals) throws StartException {
+    public static void run(LoadedConfig config, boolean replaces, SignalLoop signals, Consumer<ControlStatus> onStarted)
+            throws StartException {
         CompilerPriority.lower();
         StateDirectory state =
                 new StateDirectory(config.config().loadBalancer().tls().statePath());
@@ -111,6 +115,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
             ServiceManager.ready(System.getenv());
+            onStarted.accept(started.status());
             signals.await(started);
         }
         // After a failed handover, this process starts a new LoadBalancer instance and drains the old one in the

@@ -25,6 +25,7 @@ import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -35,6 +36,9 @@ import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -137,7 +141,8 @@ class ApplicationCommandsTest {
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
         String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo("0 wiki is served at " + url + "\nnote: " + HTTPS_NOTE);
+                .startsWith("0 wiki is served at " + url + "\n")
+                .endsWith("\nnote: " + HTTPS_NOTE);
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
 
@@ -154,9 +159,34 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void addDoesNotCallAnApplicationServedWhileItsTargetDoesNotAnswer() throws IOException {
+        Path stale = directory.resolve("stale");
+        ServerSocketChannel.open(StandardProtocolFamily.UNIX)
+                .bind(UnixDomainSocketAddress.of(stale))
+                .close();
+        for (String target : List.of("1", "127.0.0.1:2", "unix:" + stale, "unix:" + directory.resolve("socket"))) {
+            assertThat(scrimp("add", "wiki=" + target + ",wiki.localhost"))
+                    .startsWith("0 wiki is saved for http://wiki.localhost")
+                    .contains("needs attention", "Hint: Start");
+        }
+        assertThat(scrimp("add", "wiki=" + wiki)).startsWith("0 wiki is served at ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"3000", "3000/https", "10.0.0.7:3000", "http://nas.lan", "./site", "unix:/run/x.sock"})
+    void aTargetAfterTheDomainGetsTheRightForm(String target) {
+        String right = "write x=" + target + ",x.example.com";
+        assertThat(scrimp("add", "x=x.example.com," + target)).startsWith("2 ").endsWith(right);
+        assertThat(scrimp("lb", "--app", "x=x.example.com," + target))
+                .startsWith("2 ")
+                .contains(right);
+    }
+
+    @Test
     void addNamesWhatItReplacesAndRemoveReopensAProtectedPath() throws Exception {
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
-                .isEqualTo("0 wiki is served at http://b.test:" + port + "/\nnote: " + HTTPS_NOTE);
+                .startsWith("0 wiki is served at http://b.test:" + port + "/\n")
+                .endsWith("\nnote: " + HTTPS_NOTE);
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/admin"))
                 .startsWith("0 ")
                 .contains("it replaces wiki=" + wiki + ",b.test");
@@ -779,7 +809,13 @@ class ApplicationCommandsTest {
 
         assertThat(run(there, "add", "site=" + wiki + ",b.test"))
                 .startsWith("1 ")
-                .contains("has the same name as", "lb.yaml:8", "Use another name");
+                .contains("has the same name as", "lb.yaml:8", "Use another name")
+                .doesNotContain(balancer.status().registry().members().stream()
+                        .map(MemberStatus::handle)
+                        .toList());
+        assertThat(run(there, "add", "dead=1,dead.localhost"))
+                .startsWith("0 dead is saved for ")
+                .contains("Nothing is listening");
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");

@@ -195,7 +195,7 @@ class RemoveClosedPathsTest {
         assertThat(lb.admin()).isEqualTo(CLOSED);
         assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
         await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp remove " + lb.adminUrl()));
-        assertThat(lb.scrimp("remove", lb.adminUrl())).startsWith("0 removed");
+        assertThat(lb.scrimp("remove", lb.adminUrl())).startsWith("0 reopened the routes of http");
         assertThat(lb.admin()).isEqualTo(OPEN);
         lb.startAgain();
         assertThat(lb.admin()).isEqualTo(OPEN);
@@ -285,7 +285,7 @@ class RemoveClosedPathsTest {
         lb.startAgain();
 
         assertThat(lb.admin()).isEqualTo(CLOSED);
-        assertThat(lb.scrimp("remove", "admin")).startsWith("0 removed admin");
+        assertThat(lb.scrimp("remove", "admin")).startsWith("0 reopened the routes of admin");
         assertThat(lb.admin()).isEqualTo(OPEN);
     }
 
@@ -340,7 +340,7 @@ class RemoveClosedPathsTest {
                 both.forEach(lb -> lb.awaitAdmin(CLOSED));
             }
 
-            assertThat(host.scrimp("remove", "admin")).startsWith("0 removed admin");
+            assertThat(host.scrimp("remove", "admin")).startsWith("0 reopened the routes of admin");
 
             both.forEach(lb -> lb.awaitAdmin(OPEN));
         }

@@ -3,9 +3,12 @@ package io.scrimplb.app.roles.balancer;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.process.PortOwner;
+import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -60,15 +63,25 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
     }
 
     /**
-     * Returns the wildcard address with ports 80 and 443. If a port is unavailable, falls back to 8080 or 8443 and logs
-     * a warning.
+     * Returns the wildcard address with ports 80 and 443. Falls back to 8080 or 8443, with a warning, if this user may
+     * not bind a port or if {@code port-fallback} is set.
      *
      * @param inherited the ports on which this process is already listening
+     * @throws StartException if another program has a port that is needed
      */
-    public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) {
+    public static ListenDefaults ofThisMachine(TlsConfig tls, Set<Integer> inherited) throws StartException {
         InetAddress everywhere = wildcard();
         List<String> obstacles = new ArrayList<>();
         boolean usesHttp = !tls.on() || tls.redirect().way() == TlsConfig.Redirect.Way.DEFAULT;
+        // A process that has fallen back can always be replaced.
+        if (!tls.portFallback() && !inherited.contains(tls.on() ? UNPRIVILEGED_HTTPS_PORT : UNPRIVILEGED_HTTP_PORT)) {
+            if (usesHttp && !inherited.contains(HTTP_PORT) && !inherited.contains(UNPRIVILEGED_HTTP_PORT)) {
+                requireUnused(everywhere, HTTP_PORT);
+            }
+            if (tls.on() && !inherited.contains(ListenerTlsPolicy.HTTPS_PORT)) {
+                requireUnused(everywhere, ListenerTlsPolicy.HTTPS_PORT);
+            }
+        }
         int http = inherited.contains(HTTP_PORT)
                 ? HTTP_PORT
                 : port(everywhere, HTTP_PORT, UNPRIVILEGED_HTTP_PORT, usesHttp, obstacles);
@@ -85,22 +98,33 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         return new ListenDefaults(everywhere, http, https, true, Optional.of(problem));
     }
 
+    private static void requireUnused(InetAddress address, int port) throws StartException {
+        IOException obstacle = obstacle(address, port);
+        if (obstacle != null && ConnectFailures.isPortInUse(obstacle)) {
+            throw new StartException(
+                    StartException.Kind.PORT,
+                    "port " + port + " is in use by "
+                            + PortOwner.of(port, false).orElse("another program")
+                            + "; stop that program, or set port-fallback to true to run beside it on ports 8080 and 8443");
+        }
+    }
+
     private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {
-        String obstacle = obstacle(address, usual);
+        IOException obstacle = obstacle(address, usual);
         if (obstacle != null && wanted) {
-            obstacles.add("port " + usual + " cannot be bound (" + obstacle + ")");
+            obstacles.add("port " + usual + " cannot be bound (" + obstacle.getMessage() + ")");
         }
         return obstacle == null ? usual : instead;
     }
 
-    /** Tries to bind a port and returns the error message, or null on success. */
-    static @Nullable String obstacle(InetAddress address, int port) {
+    /** Tries to bind a port and returns the error, or null on success. */
+    static @Nullable IOException obstacle(InetAddress address, int port) {
         try (ServerSocket probe = new ServerSocket()) {
             probe.setReuseAddress(true);
             probe.bind(new InetSocketAddress(address, port));
             return null;
         } catch (IOException e) {
-            return String.valueOf(e.getMessage());
+            return e;
         }
     }
 

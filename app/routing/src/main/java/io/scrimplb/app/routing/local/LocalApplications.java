@@ -68,6 +68,12 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
         return running == null ? List.of() : running.examine();
     }
 
+    /** Returns what is wrong with the directories and sockets of an application. Blocks while it reads the disk. */
+    public List<Problem> checkNow(String application) {
+        ServedTargets running = served;
+        return running == null ? List.of() : running.checkNow(application);
+    }
+
     /**
      * Sets the directories and sockets to serve. A target keeps its port as long as it is served under the same name.
      * Does not access the disk.

@@ -11,11 +11,16 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.local.LocalApplications.Served;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
+import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -172,6 +177,33 @@ final class ServedTargets implements LocalEndpoint.Finder {
             }
         }
         return findings;
+    }
+
+    List<Problem> checkNow(String application) {
+        List<Problem> faults = new ArrayList<>();
+        current.forEach((served, target) -> {
+            if (served.name().equals(application) && !isHeld.test(application)) {
+                target.endpoint
+                        .checkPaths()
+                        .or(() -> served.target() instanceof LocalTarget.UnixSocket socket
+                                ? refusal(socket.path())
+                                : Optional.empty())
+                        .ifPresent(faults::add);
+            }
+        });
+        return faults;
+    }
+
+    /** The file of a socket remains after its program has ended, so only a connection shows that it listens. */
+    private static Optional<Problem> refusal(Path socket) {
+        try (SocketChannel probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
+            probe.configureBlocking(false);
+            probe.connect(UnixDomainSocketAddress.of(socket));
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    RoutingProblem.SOCKET_CLOSED.of(arg("socket", socket), arg("error", IoErrorText.text(e))));
+        }
     }
 
     List<Problem> problems() {

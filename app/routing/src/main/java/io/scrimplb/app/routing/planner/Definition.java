@@ -30,6 +30,6 @@ public record Definition(Application application, Source source, List<InetSocket
     /** Returns where to find the definition, for messages. */
     String place() {
         String definedIn = application.options().definedIn();
-        return definedIn.isEmpty() ? source.handle() : source.handle() + " (" + definedIn + ")";
+        return definedIn.isEmpty() ? source.displayName() : source.displayName() + " (" + definedIn + ")";
     }
 }

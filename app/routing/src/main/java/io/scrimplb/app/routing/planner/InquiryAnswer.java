@@ -48,9 +48,20 @@ public record InquiryAnswer(Plan plan, Source asker) {
                 .findFirst()
                 .ifPresent(obstacles::add);
         if (obstacles.isEmpty()) {
-            problems(trial, name).filter(Problem::isError).forEach(obstacles::add);
+            problems(trial, name)
+                    .filter(Problem::isError)
+                    .map(InquiryAnswer::asObstacle)
+                    .forEach(obstacles::add);
         }
         return obstacles.stream().map(Problem::details).toList();
+    }
+
+    /** Rewords a conflict between two definitions, of which the new one is not saved anywhere yet. */
+    private static Problem asObstacle(Problem problem) {
+        String other = problem.argument("other");
+        return other.isEmpty()
+                ? problem
+                : problem.withArgument("source", "This application").withArgument("other", "the one from " + other);
     }
 
     private Optional<Problem> loss(Route route, String added, Plan trial) {
@@ -190,7 +201,9 @@ public record InquiryAnswer(Plan plan, Source asker) {
 
     private Stream<Problem> problems(Plan in, String name) {
         return in.findings().of(asker.handle()).stream()
-                .filter(problem -> problem.subject().name().equals(name));
+                .filter(problem -> problem.subject().name().equals(name))
+                .map(problem ->
+                        problem.withArguments(value -> value.equals(asker.handle()) ? asker.displayName() : value));
     }
 
     private Stream<Candidate> own(List<Candidate> candidates, String name) {

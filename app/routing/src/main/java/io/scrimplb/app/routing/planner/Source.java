@@ -84,6 +84,14 @@ public record Source(
                 null);
     }
 
+    /** Returns the name by which the operator knows this source. */
+    public String displayName() {
+        if (!machine.isEmpty()) {
+            return machine;
+        }
+        return kind == Kind.LEASE ? "lease " + handle : "the shared configuration";
+    }
+
     public boolean isAbsent() {
         return presence == Presence.ABSENT || presence == Presence.LOST;
     }

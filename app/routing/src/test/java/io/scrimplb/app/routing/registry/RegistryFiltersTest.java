@@ -56,7 +56,7 @@ final class RegistryFiltersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("other-", "is left out", "lacks the access filters");
+                .contains("other is left out", "lacks the access filters");
     }
 
     @Test

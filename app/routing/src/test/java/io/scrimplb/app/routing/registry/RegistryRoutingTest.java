@@ -315,10 +315,7 @@ class RegistryRoutingTest {
         assertThat(cluster.registry.spec().upstreams().get(0).policy()).isEqualTo(BalancePolicy.P2C);
         cluster.backend("web2", Application.named("blog").withPort(3000).withOptions(balancedBy("round-robin")));
         assertThat(cluster.registry.spec().upstreams().get(0).policy()).isEqualTo(BalancePolicy.P2C);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("web2-", "sets balance differently from web1-");
+        assertThat(cluster.problems()).singleElement().asString().contains("web2 sets balance differently from web1.");
     }
 
     @Test

@@ -108,7 +108,7 @@ final class RegistrySettingsTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("second-", "sets max-in-flight differently from first-", "the values from first-");
+                .contains("second sets max-in-flight differently from first.", "the values from first are");
     }
 
     /** Requests wait for the next endpoint after they have passed the filters. */

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The argument of {@code --app} and {@code scrimp add}, such as {@code db=5432/tcp@8500}. The syntax is {@code
@@ -51,6 +52,9 @@ public record ApplicationFlag(
         Optional<Integer> listenPort,
         List<String> domains,
         List<String> paths) {
+
+    /** Matches the targets that cannot be a route: a port with or without a host, a URL, a socket or a relative path. */
+    private static final Pattern TARGET = Pattern.compile("([^/]*:)?[0-9]+([/@].*)?|([a-z0-9]+://|unix:|\\./).*");
 
     public ApplicationFlag {
         domains = List.copyOf(domains);
@@ -117,6 +121,7 @@ public record ApplicationFlag(
      * @throws IllegalArgumentException if it is invalid; the message is one line
      */
     public static ApplicationFlag parse(String text) {
+        refuseLateTarget(text);
         return parse(text, true);
     }
 
@@ -127,6 +132,7 @@ public record ApplicationFlag(
      * @throws IllegalArgumentException if the argument is invalid; the message is one line
      */
     public static ApplicationFlag parseChange(String text) {
+        refuseLateTarget(text);
         String whole = text.contains("=") ? text : text + "=";
         // An IPv6 address without a port cannot be a target, so it is the first domain.
         whole = whole.replaceFirst("^([^=]*=)(?=\\[[^\\]]*](?!:))", "$1,");
@@ -134,6 +140,21 @@ public record ApplicationFlag(
         // must be a domain, so insert an empty target before it: "blog=example.com" becomes "blog=,example.com".
         return parse(
                 whole.replaceFirst("^([^=]*=)(?=(?!\\./)[^,:/@]*[^,:/@0-9][^,:]*(,|$))(?![0-9]+[/@])", "$1,"), false);
+    }
+
+    /** Answers a form such as {@code blog=blog.example.com,3000} with the right order. */
+    private static void refuseLateTarget(String text) {
+        int start = text.indexOf('=') + 1;
+        List<String> parts = new ArrayList<>(List.of(text.substring(start).split(",", -1)));
+        String target =
+                parts.stream().filter(TARGET.asMatchPredicate()).findFirst().orElse(parts.get(0));
+        if (parts.indexOf(target) > 0 && !parts.get(0).startsWith("/")) {
+            parts.remove(target);
+            String corrected =
+                    (start == 0 ? "NAME=" : text.substring(0, start)) + target + "," + String.join(",", parts);
+            throw new IllegalArgumentException(
+                    "the target comes before the domains; write " + QuotedText.line(corrected));
+        }
     }
 
     private static ApplicationFlag parse(String text, boolean needsTarget) {

@@ -31,7 +31,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
 
     /** The load balancer's core keys that cannot be changed without a restart. */
     private static final List<String> FIXED =
-            List.of("push-period", "push-jitter", "state-dir", "transport", "limits.memory");
+            List.of("push-period", "push-jitter", "state-dir", "transport", "port-fallback", "limits.memory");
 
     public Reload {
         errors = List.copyOf(errors);

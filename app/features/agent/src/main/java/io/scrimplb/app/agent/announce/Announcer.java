@@ -1,5 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.process.Worker;
@@ -7,6 +9,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainStatus;
@@ -15,6 +18,7 @@ import io.scrimplb.app.routing.condition.HostLoadMeter;
 import io.scrimplb.app.routing.health.ApplicationChecks;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.tunnel.ApplicationAddresses;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -189,26 +193,27 @@ public final class Announcer implements Feature, MembershipEvents {
                 .toList();
     }
 
-    /** Returns a message for each port of the application on which nothing is listening. Blocks briefly. */
-    List<String> silent(String application) {
-        return awaitProbe().stream()
-                .filter(one -> one.name().equals(application))
-                .map(one -> "nothing listens on port " + one.applicationPort() + " yet")
-                .toList();
+    /** Returns the application's local ports, sockets and directories that cannot be used. Blocks for up to a few seconds. */
+    List<Problem> unusableTargets(String name) {
+        List<Problem> problems = new ArrayList<>(local.checkNow(name));
+        for (Application endpoint : announcement().applications()) {
+            if (endpoint.name().equals(name) && probe.isSilent(endpoint)) {
+                problems.add(RoutingProblem.PORT_CLOSED.about(
+                        name,
+                        arg("endpoint", AddressText.of(addresses.of(endpoint).get(0)))));
+            }
+        }
+        return problems;
     }
 
-    /**
-     * Waits until the applications' ports have been probed, and returns the applications that did not respond. If
-     * probing takes longer than {@code PROBE_SECONDS}, returns an empty set, so an empty result does not prove that all
-     * applications responded.
-     */
-    public Set<Application> awaitProbe() {
-        return announcement().applications().isEmpty()
-                ? Set.of()
-                : probe.silent()
-                        .exceptionally(closed -> Set.of())
-                        .completeOnTimeout(Set.of(), PROBE_SECONDS, TimeUnit.SECONDS)
-                        .join();
+    /** Waits until the applications' ports have been probed, for at most {@code PROBE_SECONDS}. */
+    public void awaitProbe() {
+        if (!announcement().applications().isEmpty()) {
+            probe.pending()
+                    .exceptionally(closed -> false)
+                    .completeOnTimeout(false, PROBE_SECONDS, TimeUnit.SECONDS)
+                    .join();
+        }
     }
 
     /**

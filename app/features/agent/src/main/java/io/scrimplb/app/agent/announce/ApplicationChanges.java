@@ -151,6 +151,14 @@ public final class ApplicationChanges implements MembershipEvents {
      */
     public record Defined(List<Application> endpoints, ValueOrigin origin, boolean editable) {}
 
+    /**
+     * The result of a removal.
+     *
+     * @param deleted whether a definition was deleted. Otherwise, only closed routes were reopened
+     * @param notes one-line notes for the user
+     */
+    public record Removal(boolean deleted, List<String> notes) {}
+
     private final ApplicationFiles files;
     private final Optional<Path> state;
     private final Announcer announcer;
@@ -438,9 +446,22 @@ public final class ApplicationChanges implements MembershipEvents {
     private Placement withNotes(Placement served, String name, List<String> further) {
         List<String> notes = new ArrayList<>(served.notes());
         notes.addAll(further);
-        notes.addAll(announcer.silent(name));
+        announcer.awaitProbe();
+
         announcer.drains().reports().drainReminder(name).ifPresent(notes::add);
         return new Placement(served.number(), served.state(), served.urls(), notes, served.localHttps());
+    }
+
+    /** Asks a load balancer whether clients can use an application. The notes say what is wrong or was not verified. */
+    public synchronized Placement examine(String name) throws RefusedException {
+
+        List<String> faults =
+                announcer.unusableTargets(name).stream().map(Problem::details).toList();
+        Placement answer = ask(new Inquiry(++lastNumber, Inquiry.Question.CHECKING, name, ""));
+        // A load balancer cannot test what is behind a tunnel or a socket.
+        return faults.isEmpty() || answer.state() == Placement.State.FAULTY
+                ? answer
+                : new Placement(answer.number(), Placement.State.FAULTY, List.of(), faults);
     }
 
     synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
@@ -526,22 +547,22 @@ public final class ApplicationChanges implements MembershipEvents {
      * Removes an application from its file, and reopens the routes that load balancers keep closed in its absence.
      *
      * @param name the application's name, or the URL of a closed route
-     * @return one-line notes for the user, or empty if there was nothing to remove
+     * @return empty if there was nothing to remove
      */
-    public synchronized Optional<List<String>> remove(String name) throws RefusedException {
+    public synchronized Optional<Removal> remove(String name) throws RefusedException {
         // A container is still reported for a while after its deletion, which must not delay reopening its routes.
         List<Application> endpoints = announcer.defined().getOrDefault(name, List.of());
         if (!endpoints.isEmpty() && endpoints.stream().allMatch(OfferedApplications::isIdleContainer)) {
             Placement answer = release(name);
             if (answer.state() == Placement.State.RELEASED) {
-                return Optional.of(answer.notes());
+                return Optional.of(new Removal(false, answer.notes()));
             }
         }
         Optional<ApplicationFile> home = file(name);
         if (home.isEmpty()) {
             return Optional.of(release(name))
                     .filter(answer -> answer.state() == Placement.State.RELEASED)
-                    .map(Placement::notes);
+                    .map(answer -> new Removal(false, answer.notes()));
         }
         ApplicationFile before = valid(home.get(), name);
         try {
@@ -549,7 +570,7 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
-        return Optional.of(finishRemoval(name));
+        return Optional.of(new Removal(true, finishRemoval(name)));
     }
 
     /** Reopens the routes of an application whose definition was deleted, unless this process has another definition. */

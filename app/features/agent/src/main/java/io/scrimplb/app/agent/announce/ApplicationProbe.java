@@ -76,11 +76,18 @@ final class ApplicationProbe implements AutoCloseable {
         });
     }
 
-    /** Returns a future for the set of unresponsive applications. It completes after all pending probes. */
-    CompletableFuture<Set<Application>> silent() {
-        return worker.submit(() -> places.keySet().stream()
-                .filter(one -> reported.contains(place(one)))
-                .collect(Collectors.toSet()));
+    /** Returns a future that completes after all pending probes. */
+    CompletableFuture<Boolean> pending() {
+        return worker.submit(() -> true);
+    }
+
+    /** Returns whether a running application has a port that does not answer now. Blocks while it connects. */
+    boolean isSilent(Application application) {
+        return application.hasPort()
+                && !application.isStopped()
+                && application.options().content() == null
+                && addresses.apply(application).stream()
+                        .noneMatch(address -> probe(application, address) == Prober.Result.LISTENING);
     }
 
     private void search(List<Application> all, List<Application> wanted, boolean follow, boolean first) {

@@ -93,8 +93,13 @@ public final class LocalApplicationResources {
     public record Added(
             Optional<String> replaces, List<String> urls, boolean localHttps, List<String> notes, String definedIn) {}
 
-    /** The response to {@code scrimp remove}. */
-    public record Removed(String message, List<String> notes) {}
+    /** Whether clients can use an application; see {@link ApplicationChanges#examine}. */
+    public record Checked(Placement.State state, List<String> findings) {}
+
+    /** The response to {@code scrimp remove}. The message is {@link #REOPENED} unless a definition was deleted. */
+    public record Removed(String message, List<String> notes) {
+        public static final String REOPENED = "reopened";
+    }
 
     private final ApplicationChanges changes;
     private final Optional<ApplicationDocuments> documents;
@@ -110,6 +115,7 @@ public final class LocalApplicationResources {
                 new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
                 new Resource("GET", PATH + "/{name}", Access.OPERATE, resources::show),
+                new Resource("GET", PATH + "/{name}/check", Access.OPERATE, resources::check),
                 new Resource("PUT", PATH + "/{name}", Access.OPERATE, resources::edit),
                 new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove));
     }
@@ -160,6 +166,17 @@ public final class LocalApplicationResources {
             }
             return Reply.json(
                     200, new Definition(name, file.path().toString(), file.text(), file.keys(name), file.revision()));
+        });
+    }
+
+    private Reply check(AdminRequest request) throws RequestRefusedException {
+        String name = request.variable("name");
+        return answer(request, () -> {
+            if (document(name) == null && !changes.defined().containsKey(name)) {
+                return UNKNOWN;
+            }
+            Placement result = changes.examine(name);
+            return Reply.json(200, new Checked(result.state(), result.notes()));
         });
     }
 
@@ -277,16 +294,19 @@ public final class LocalApplicationResources {
                 return Reply.text(400, "nothing was changed; a removal does not support dry-run");
             }
             Stored stored = document(name);
-            Optional<List<String>> notes = stored == null
+            Optional<ApplicationChanges.Removal> removal = stored == null
                     ? changes.remove(name)
-                    : Optional.of(documents
-                            .orElseThrow()
-                            .remove(stored, request.caller().name()));
-            if (notes.isEmpty()) {
+                    : Optional.of(new ApplicationChanges.Removal(
+                            true,
+                            documents
+                                    .orElseThrow()
+                                    .remove(stored, request.caller().name())));
+            if (removal.isEmpty()) {
                 return UNKNOWN;
             }
-            log.info("{} has removed the application {}", request.caller().name(), QuotedText.line(name));
-            return Reply.jsonLine(200, new Removed("removed", notes.get()));
+            String action = removal.get().deleted() ? "removed" : Removed.REOPENED;
+            log.info("{} has {} {}", request.caller().name(), action, QuotedText.line(name));
+            return Reply.jsonLine(200, new Removed(action, removal.get().notes()));
         });
     }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
 import io.scrimplb.app.agent.api.LocalApplicationResources.AddRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
+import io.scrimplb.app.agent.api.LocalApplicationResources.Checked;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Definition;
 import io.scrimplb.app.agent.api.LocalApplicationResources.EditRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Removed;
@@ -24,6 +25,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
+import io.scrimplb.membership.Placement;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +45,11 @@ public record ApplicationCommands(CommandContext context) {
      */
     private static final Duration ANSWER = Duration.ofSeconds(40);
 
+    /** How long to wait for a new certificate. Let's Encrypt usually takes under 15 seconds. */
+    private static final Duration CERTIFICATE_WAIT = Duration.ofSeconds(30);
+
+    private static final long POLL_MILLIS = 500;
+
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
     private static final int OUTDATED = 412;
@@ -60,7 +67,7 @@ public record ApplicationCommands(CommandContext context) {
                 "",
                 "The application is saved as a file in apps.d. If it already exists, only the",
                 "given settings change. A route that another application has is refused.",
-                "Exits with 0 if the application is served, 1 if nothing changed.");
+                "Then its target, DNS and certificate are checked. Exits with 0 if it was saved.");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
@@ -84,7 +91,7 @@ public record ApplicationCommands(CommandContext context) {
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
-            printServed(name, reply);
+            printSaved(process, name, reply);
             return ExitCode.OK;
         });
     }
@@ -114,7 +121,8 @@ public record ApplicationCommands(CommandContext context) {
         });
     }
 
-    private int edit(AdminClient process, Definition definition, String refused) throws IOException {
+    private int edit(AdminClient process, Definition definition, String refused)
+            throws IOException, InterruptedException {
         String name = definition.name();
         Draft draft = new Draft(definition.definedIn(), definition.text());
         while (true) {
@@ -129,7 +137,7 @@ public record ApplicationCommands(CommandContext context) {
                 AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
                     draft.discard();
-                    printServed(name, reply);
+                    printSaved(process, name, reply);
                     return ExitCode.OK;
                 }
                 if (reply.status() != INVALID) {
@@ -165,14 +173,47 @@ public record ApplicationCommands(CommandContext context) {
         return Json.text(request);
     }
 
-    private void printServed(String name, AdminClient.Reply reply) throws IOException {
+    private void printSaved(AdminClient process, String name, AdminClient.Reply reply)
+            throws IOException, InterruptedException {
         Added added = ProcessApi.bind(reply.json(), Added.class);
-        context.out().println(name + " is served at " + String.join(", ", added.urls()));
+        Checked checked = check(process, name);
+        if (checked.state() == Placement.State.PENDING) {
+            context.hint("Waiting for the certificate ...");
+        }
+        long end = System.nanoTime() + CERTIFICATE_WAIT.toNanos();
+        while (checked.state() == Placement.State.PENDING && System.nanoTime() - end < 0) {
+            Thread.sleep(POLL_MILLIS);
+            checked = check(process, name);
+        }
+        String urls = String.join(", ", added.urls());
+        context.out()
+                .println(
+                        switch (checked.state()) {
+                            case SERVED -> name + " is served at " + urls;
+                            case FAULTY -> name + " is saved for " + urls + ", but needs attention:";
+                            case PENDING ->
+                                name + " is saved for " + urls + ", but has no certificate yet; see 'scrimp certs'";
+                            default -> name + " is saved for " + urls;
+                        });
+        String prefix = checked.state() == Placement.State.FAULTY ? "- " : "note: ";
+        checked.findings().forEach(finding -> context.out().println(prefix + finding));
         added.replaces().ifPresent(former -> context.out().println("note: it replaces " + former));
         printNotes(added.notes());
         context.hint("It is defined in " + added.definedIn());
         if (added.localHttps()) {
             context.hint("If clients do not trust the certificate for a local name, run 'scrimp certs ca'");
+        }
+    }
+
+    private static Checked check(AdminClient process, String name) {
+        try {
+            return ProcessApi.bind(
+                    process.requireOk(process.get(path(name) + "/check", ANSWER))
+                            .json(),
+                    Checked.class);
+        } catch (IOException | CommandFailure e) {
+            return new Checked(
+                    Placement.State.UNVERIFIED, List.of("it could not be checked: " + CommandSpecs.oneLine(e)));
         }
     }
 
@@ -221,7 +262,8 @@ public record ApplicationCommands(CommandContext context) {
             if (removed.isEmpty()) {
                 throw DefinitionCommands.notHere(search, name);
             }
-            context.out().println("removed " + name);
+            boolean reopened = removed.stream().map(Removed::message).allMatch(Removed.REOPENED::equals);
+            context.out().println((reopened ? "reopened the routes of " : "removed ") + name);
             removed.forEach(answer -> printNotes(answer.notes()));
             elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
             return ExitCode.OK;

@@ -57,6 +57,7 @@ public record DeployCommand(CommandContext context) {
                 "Exits with 0 if the application is serving and you can stop the old target,",
                 "or with 1 if the application is unhealthy (the old target stays in use). If the",
                 "restart command fails, its exit code is returned.");
+        spec.usageMessage().abbreviateSynopsis(true);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
         PositionalParamSpec command = PositionalParamSpec.builder()

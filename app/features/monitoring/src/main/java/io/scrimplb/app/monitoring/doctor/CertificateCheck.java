@@ -2,14 +2,18 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * The certificate check of {@code scrimp doctor}. If all server certificates are fine, it reports which will expire
@@ -43,5 +47,34 @@ final class CertificateCheck {
                         arg("days", Duration.between(now, first.notAfter()).toDays())))
                 .stream()
                 .toList();
+    }
+
+    /**
+     * Returns why a host has no valid certificate, or empty if it has one.
+     *
+     * @param acme whether certificates are ordered automatically
+     */
+    static Optional<Problem> ofHost(String host, List<CertificateStatus> certificates, boolean acme) {
+        List<CertificateStatus> matching = certificates.stream()
+                .filter(certificate -> certificate.origin() != CertificateSource.SELF_SIGNED)
+                .filter(certificate -> CertificateNames.covers(
+                        certificate.notAfter() == null ? Set.of(certificate.name()) : Set.copyOf(certificate.hosts()),
+                        host))
+                .toList();
+        if (matching.stream().anyMatch(CertificateCheck::isValid)) {
+            return Optional.empty();
+        }
+        Problem missing = acme || CertificateNames.isLocal(host)
+                ? CoreProblem.CERTIFICATE_BEING_ORDERED.about(host)
+                : CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg("domains", host));
+        return Optional.of(matching.stream()
+                .flatMap(certificate -> certificate.problem().stream())
+                .findFirst()
+                .orElse(missing));
+    }
+
+    private static boolean isValid(CertificateStatus certificate) {
+        return certificate.notAfter() != null
+                && certificate.dateProblem().stream().allMatch(problem -> problem.is(CoreProblem.CERTIFICATE_EXPIRING));
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -91,6 +92,9 @@ final class DomainCheck {
         found.forEach((domain, addresses) -> {
             if (addresses.isEmpty()) {
                 (CertificateNames.isLocal(domain) ? local : absent).add(domain);
+            } else if (addresses.stream().allMatch(InetAddress::isLoopbackAddress) && !own.containsAll(addresses)) {
+                // Such an entry is usually in /etc/hosts, and hides the public record.
+                (CertificateNames.isLocal(domain) ? right : translated).add(domain);
             } else if (own.containsAll(addresses)) {
                 right.add(domain);
             } else {
@@ -99,30 +103,36 @@ final class DomainCheck {
                         .findFirst()
                         .orElseThrow();
                 // The domain points to an unfamiliar address, which is fine if we are behind a NAT gateway. We rule out
-                // NAT if that address is private, or if we have our own public address.
-                boolean known = PrivateAddresses.isPrivate(other)
+                // NAT if that address is private and we are not in a container, or if we have our own public address.
+                boolean known = (PrivateAddresses.isPrivate(other) && !ContainerGateways.IS_BRIDGED)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");
             }
         });
         String wanted = own.stream()
+                .filter(address -> !ContainerGateways.IS_BRIDGED || !PrivateAddresses.isPrivate(address))
                 .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
                 .findFirst()
                 // Strip the zone ID, which cannot appear in a DNS record.
                 .map(address -> address.getHostAddress().replaceFirst("%.*", ""))
-                .orElse("a load balancer");
+                .orElse("the address of the load balancer's machine");
+        // Behind NAT, only the operator knows the address that belongs in a public record.
+        String published = own.stream().allMatch(PrivateAddresses::isPrivate)
+                ? "the address at which clients reach the load balancer"
+                : wanted;
         List<Problem> findings = new ArrayList<>();
         if (!right.isEmpty()) {
             findings.add(DoctorFinding.DNS_CORRECT.of(arg("domains", list(right))));
         }
         if (!absent.isEmpty()) {
-            findings.add(DoctorFinding.DNS_RECORD_MISSING.of(arg("domains", list(absent)), arg("address", wanted)));
+            findings.add(DoctorFinding.DNS_RECORD_MISSING.of(arg("domains", list(absent)), arg("address", published)));
         }
         if (!local.isEmpty()) {
             findings.add(DoctorFinding.DNS_LOCAL_NOT_VERIFIED.of(arg("domains", list(local)), arg("address", wanted)));
         }
         if (!foreign.isEmpty()) {
-            findings.add(DoctorFinding.DNS_POINTS_ELSEWHERE.of(arg("domains", list(foreign)), arg("address", wanted)));
+            findings.add(
+                    DoctorFinding.DNS_POINTS_ELSEWHERE.of(arg("domains", list(foreign)), arg("address", published)));
         }
         if (!translated.isEmpty()) {
             findings.add(DoctorFinding.DNS_NOT_VERIFIED.of(arg("domains", list(translated))));

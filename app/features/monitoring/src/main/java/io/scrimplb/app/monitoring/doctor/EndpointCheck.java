@@ -171,4 +171,20 @@ final class EndpointCheck {
                 .map(Subject::name)
                 .collect(Collectors.toSet());
     }
+
+    /**
+     * Checks an application that has just been changed.
+     *
+     * @param known its problems. Failed connections among them may date from before the change, so they are tried again
+     */
+    static List<Problem> runAfterChange(List<ApplicationStatus> application, List<Problem> known) {
+        List<Problem> findings = new ArrayList<>(run(application, Set.of()));
+        if (findings.stream().noneMatch(Problem::isError)) {
+            known.stream()
+                    .filter(problem -> problem.state().equals(Problem.DOWN)
+                            && problem.causes().stream().noneMatch(EndpointProblems::isUnreachable))
+                    .forEach(findings::add);
+        }
+        return findings;
+    }
 }

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.PeerView;
 import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.app.monitoring.config.AccessLogConfig;
@@ -14,6 +15,7 @@ import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;
 import io.scrimplb.app.monitoring.report.TrafficHistory;
+import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.membership.ClusterView;
@@ -37,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * The {@code scrimp doctor} checks for a load balancer. Each check runs on its own thread and gets fresh values from
@@ -67,13 +70,46 @@ public record LoadBalancerChecks(
                         new Check(
                                 CertificateCheck.NAME,
                                 () -> CertificateCheck.run(status.get().certificates(), Instant.now())),
-                        new Check(DomainCheck.NAME, () -> domains(seeds)),
+                        new Check(
+                                DomainCheck.NAME,
+                                () -> domains(seeds, status.get().applications())),
                         new Check("limits", this::limits),
                         new Check(EndpointCheck.NAME, features::examine),
                         new Check("memory", ProcessCheck::memory),
                         new Check(DiskCheck.NAME, () -> disk(config.get())),
                         new Check(Doctor.ALERTS, this::alerts)),
                 Doctor.LIMIT);
+    }
+
+    /**
+     * Returns the checks of what clients need in order to use one application.
+     *
+     * @param acme whether certificates are ordered automatically
+     */
+    public Doctor doctorOf(String name, SeedCheck seeds, boolean acme) {
+        Status now = status.get();
+        List<ApplicationStatus> named = now.applications().stream()
+                .filter(application -> application.name().equals(name))
+                .toList();
+        Set<Integer> httpsPorts = now.listeners().stream()
+                .filter(listener -> listener.protocol().equals("https"))
+                .map(listener -> listener.port().number())
+                .collect(Collectors.toSet());
+        List<String> hosts = named.stream()
+                .flatMap(application -> application.routes().stream())
+                .filter(route -> route.kind() == Route.Kind.HTTP && httpsPorts.contains(route.port()))
+                .map(Route::host)
+                .filter(host -> !host.equals("*"))
+                .distinct()
+                .toList();
+        return new Doctor(List.of(
+                new Check(EndpointCheck.NAME, () -> EndpointCheck.runAfterChange(named, now.problemsOf(name))),
+                new Check(DomainCheck.NAME, () -> domains(seeds, named)),
+                new Check(
+                        CertificateCheck.NAME,
+                        () -> hosts.stream()
+                                .flatMap(host -> CertificateCheck.ofHost(host, now.certificates(), acme).stream())
+                                .toList())));
     }
 
     /** Reports applications that are slower than usual on this load balancer. */
@@ -169,7 +205,8 @@ public record LoadBalancerChecks(
         return EndpointCheck.run(now.applications(), EndpointCheck.troubled(now.problems()));
     }
 
-    private List<Problem> domains(SeedCheck seeds) throws InterruptedException, SocketException {
+    private List<Problem> domains(SeedCheck seeds, List<ApplicationStatus> applications)
+            throws InterruptedException, SocketException {
         Set<InetAddress> own = new HashSet<>();
         NetworkInterface.networkInterfaces()
                 .flatMap(NetworkInterface::inetAddresses)
@@ -190,6 +227,6 @@ public record LoadBalancerChecks(
         } catch (SeedException e) {
             // Continue without the seed addresses. SeedCheck reports this failure.
         }
-        return DomainCheck.run(DomainCheck.domains(status.get().applications()), own, InetAddress::getAllByName);
+        return DomainCheck.run(DomainCheck.domains(applications), own, InetAddress::getAllByName);
     }
 }

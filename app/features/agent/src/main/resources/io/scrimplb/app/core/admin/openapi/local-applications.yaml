@@ -91,6 +91,23 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/local-applications/{name}/check:
+    get:
+      summary: Check the endpoints, DNS records and certificates of an application. Takes up to 15 seconds
+      parameters:
+        - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
+      responses:
+        "200":
+          description: The result
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [state, findings]
+                properties:
+                  state: {type: string, enum: [served, unverified, pending, faulty], description: The state is pending while a certificate is being obtained}
+                  findings: {type: array, items: {type: string}}
+        default: {$ref: "#/components/responses/Error"}
 components:
   responses:
     LocalChange:
