@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * rewrites and index files. For protective filters, the conditions are tested against both paths. Otherwise a client
  * could reach protected content through a public path.
  */
-final class ConditionalFilter implements RequestFilter {
+final class ConditionalFilter implements PathMatchingFilter {
     /**
      * Rejects a request with an ambiguous path. Used when the decision to run the filter would depend on how the
      * application interprets the path.
@@ -151,7 +151,7 @@ final class ConditionalFilter implements RequestFilter {
                 || written.unless.stream().anyMatch(exception -> exception.dependsOnReading(path))) {
             return true;
         }
-        return written.when.fitsPath(path.decoded()) && filter.needsNormalPath(path);
+        return written.when.fitsPath(path.decoded()) && PathMatchingFilter.needsNormalPath(filter, path);
     }
 
     @Override

@@ -480,9 +480,9 @@ public final class FilterChain {
         return readsPath;
     }
 
-    /** Whether any filter {@linkplain RequestFilter#needsNormalPath needs the path to be normalised}. */
+    /** Whether any filter needs the path to be normalised. */
     public boolean needsNormalPath(RequestPath path) {
-        return Arrays.stream(filters).anyMatch(filter -> filter.needsNormalPath(path));
+        return Arrays.stream(filters).anyMatch(filter -> PathMatchingFilter.needsNormalPath(filter, path));
     }
 
     public boolean rewritesPaths() {

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.FilterSpec;
 import org.jspecify.annotations.Nullable;
 
@@ -47,18 +46,12 @@ public interface RequestFilter extends FilterSpec {
      */
     default void validate() {}
 
-    /** Returns whether this filter's behaviour depends on the request path; see {@link #needsNormalPath}. */
+    /**
+     * Returns whether this filter's behaviour depends on the request path. If so, the proxy normalises the path before
+     * the filters run, so that this filter and the application agree on its meaning.
+     */
     default boolean readsPath() {
         return false;
-    }
-
-    /**
-     * Returns whether the proxy must {@linkplain RequestPath#normalised normalise} a path before the filters run, so
-     * that this filter and the application agree on its meaning. By default, a filter that {@linkplain #readsPath reads
-     * the path} always needs that.
-     */
-    default boolean needsNormalPath(RequestPath path) {
-        return readsPath();
     }
 
     /**

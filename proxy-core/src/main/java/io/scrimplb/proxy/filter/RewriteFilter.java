@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Rewrites the path and host according to a {@link RewriteSpec}. */
-final class RewriteFilter implements RequestFilter {
+final class RewriteFilter implements PathMatchingFilter {
     private static final String PREFIX_HEADER = "X-Forwarded-Prefix";
 
     /** The reserved characters that may appear in a path without percent-encoding (RFC 3986, 3.3). */

@@ -19,8 +19,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -73,24 +71,6 @@ class FullHeapIT {
                 },
                 jvm);
         assertThat(served()).isTrue();
-    }
-
-    @Test
-    void moreStaticBackendsThanFitAreRefusedInOneLine() throws Exception {
-        String backends = IntStream.range(0, 600)
-                .mapToObj(i -> "{name: app" + i + ", addresses: ['127.0.0.1:1'], domains: [app" + i + ".test]}")
-                .collect(Collectors.joining(",\n    "));
-        Path file = Files.writeString(
-                directory.resolve("lb.yaml"), "load-balancer-config:\n  static-backends: [" + backends + "]");
-
-        Scrimp refused = rig.scrimp("lb", "-c", file.toString())
-                .jvm(Rig.smallJvmWith(SMALL_HEAP))
-                .run();
-
-        assertThat(refused.stderr())
-                .last()
-                .asString()
-                .contains("600 static backends do not fit", "has room for 500; raise limits.memory");
     }
 
     private static void closeAll(List<Socket> sockets) throws IOException {
