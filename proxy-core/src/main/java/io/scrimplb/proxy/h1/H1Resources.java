@@ -126,7 +126,8 @@ public final class H1Resources implements Exchange.Connector {
                 endpoint.address(),
                 timeout,
                 exchange.search().connectionHeader(),
-                endpoint.state().local());
+                endpoint.state().local(),
+                exchange.clientKey());
         loops.dialer().connect(loop, dial, created, created::connectFailed);
         return created;
     }

@@ -252,7 +252,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                                 endpoint.address(),
                                 connectTimeout,
                                 header,
-                                endpoint.state().local()),
+                                endpoint.state().local(),
+                                ClientAddresses.clientKey(client)),
                         begin,
                         cause -> {
                             if (race.end(endpoint.state()) != null) {

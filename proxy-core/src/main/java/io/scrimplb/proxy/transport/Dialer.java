@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -55,8 +56,8 @@ import org.slf4j.LoggerFactory;
 public final class Dialer implements LocalEndpoint.Finder {
     /** Creates channels through a proxy's tunnels. Each channel connects to a {@link TunnelAddress}. Thread-safe. */
     public interface Tunnels {
-        /** Creates a tunnel channel, which the caller must register with the loop. */
-        Channel newChannel(Loop loop);
+        /** Creates a tunnel channel for a {@linkplain Dial#client client}, which the caller must register with the loop. */
+        Channel newChannel(Loop loop, long client);
 
         /**
          * Creates an unregistered tunnel channel for a UDP flow, with a {@link DatagramLink.Carrier}.
@@ -84,6 +85,11 @@ public final class Dialer implements LocalEndpoint.Finder {
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final long MAX_TIMEOUT_MILLIS = 600_000;
+    private static final int MAX_NEAR_HOSTS = 1_024;
+
+    /** So many sockets keep their usual receive buffer even if memory is tight, because a small one costs CPU time. */
+    private static final int FULL_SIZE_SOCKETS = 64;
+
     private static final Logger log = LoggerFactory.getLogger(Dialer.class);
 
     private final SocketApi api;
@@ -94,6 +100,14 @@ public final class Dialer implements LocalEndpoint.Finder {
 
     /** The open UDP links that have a socket on this host, keyed by the socket's address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
+
+    /**
+     * The hosts that may get a small receive buffer, because socket memory is tight and their last connection was near. The
+     * size must be chosen before a new connection can be measured.
+     */
+    private final Set<InetAddress> nearHosts = ConcurrentHashMap.newKeySet();
+
+    private final Semaphore fullSizeSockets = new Semaphore(FULL_SIZE_SOCKETS);
 
     private final List<LocalEndpoint.Finder> finders = new CopyOnWriteArrayList<>();
     private volatile @Nullable Tunnels tunnels;
@@ -167,7 +181,7 @@ public final class Dialer implements LocalEndpoint.Finder {
         Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(socket, dial.endpoint()))
-                : streams(through, loop, dial.timeout());
+                : streams(through, loop, dial);
         ChannelFuture connecting = client.handler(refuses(dial.endpoint()) ? new Refusal(first) : first)
                 .connect(dial.endpoint());
         loop.listen(connecting, done -> {
@@ -182,6 +196,9 @@ public final class Dialer implements LocalEndpoint.Finder {
                 // the rest of its response until the idle timeout expires.
                 TcpKeepAlive.PATIENT.enable(socket);
                 KernelSocket.limitReceiveBuffer(socket);
+                if (loop.memory().budget().needsSmallSockets()) {
+                    recordDistance(dial.endpoint().getAddress(), socket);
+                }
                 open.put(socket, dial.endpoint());
                 socket.closeFuture().addListener(closed -> open.remove(socket));
             }
@@ -357,16 +374,40 @@ public final class Dialer implements LocalEndpoint.Finder {
         return common(loop, timeout).channelFactory(channels).option(ChannelOption.AUTO_CLOSE, false);
     }
 
-    private static void limitKernelBuffers(Channel socket, InetSocketAddress endpoint) {
+    private void limitKernelBuffers(Channel socket, InetSocketAddress endpoint) {
         KernelSocket.limitUnsent(socket);
-        if (!endpoint.isUnresolved() && endpoint.getAddress().isLoopbackAddress()) {
+        if (endpoint.isUnresolved()) {
+            return;
+        }
+        if (nearHosts.contains(endpoint.getAddress()) && !reserveFullSize(socket)) {
+            KernelSocket.useSmallReceiveBuffer(socket);
+        } else if (endpoint.getAddress().isLoopbackAddress()) {
             KernelSocket.limitSegments(socket);
         }
     }
 
-    private static Bootstrap streams(Tunnels through, Loop loop, Duration timeout) {
-        ChannelFactory<Channel> channels = () -> through.newChannel(loop);
-        return common(loop, timeout).channelFactory(channels);
+    private boolean reserveFullSize(Channel socket) {
+        if (!fullSizeSockets.tryAcquire()) {
+            return false;
+        }
+        socket.closeFuture().addListener(closed -> fullSizeSockets.release());
+        return true;
+    }
+
+    private void recordDistance(InetAddress host, Channel socket) {
+        if (!socket.isActive()) {
+            return;
+        }
+        if (!KernelSocket.isNear(socket)) {
+            nearHosts.remove(host);
+        } else if (nearHosts.add(host) && nearHosts.size() > MAX_NEAR_HOSTS) {
+            nearHosts.clear();
+        }
+    }
+
+    private static Bootstrap streams(Tunnels through, Loop loop, Dial dial) {
+        ChannelFactory<Channel> channels = () -> through.newChannel(loop, dial.client());
+        return common(loop, dial.timeout()).channelFactory(channels);
     }
 
     private static Bootstrap common(Loop loop, Duration timeout) {

@@ -53,7 +53,7 @@ public final class Prober {
         TIMED_OUT("does not answer"),
         /** This machine or a router on the path has no route to the address. */
         UNREACHABLE("cannot be reached"),
-        /** This machine could not make the attempt, for example because it has too many open files. */
+        /** This machine could not make the attempt, for example because it has too many open files or a tunnel is full. */
         LOCAL_FAILURE("cannot be reached");
 
         private final String text;
@@ -67,7 +67,9 @@ public final class Prober {
             if (ConnectFailures.noRoute(failure)) {
                 return UNREACHABLE;
             }
-            if (!(failure instanceof ConnectException) || ConnectFailures.noLocalPort(failure)) {
+            if (!(failure instanceof ConnectException)
+                    || ConnectFailures.noLocalPort(failure)
+                    || TunnelException.isFull(failure)) {
                 return LOCAL_FAILURE;
             }
             if (ConnectFailures.isRefused(failure) || failure instanceof TunnelException) {

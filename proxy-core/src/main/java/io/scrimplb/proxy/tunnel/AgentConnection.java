@@ -17,6 +17,7 @@ import io.scrimplb.proxy.transport.relay.ByteRelay;
 import io.scrimplb.proxy.transport.relay.FailedWrites;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -51,7 +52,7 @@ final class AgentConnection extends TunnelConnection {
     private final EventLoops loops;
     private final Loop loop;
     private final Function<TunnelTarget, Destination> destinations;
-    private final Predicate<WireStream> full;
+    private final Predicate<WireStream> makeRoom;
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
     private final long restMillis;
@@ -60,7 +61,7 @@ final class AgentConnection extends TunnelConnection {
 
     /**
      * @param destinations resolves a requested target to a local destination
-     * @param full returns true if this process has no room for a new stream
+     * @param makeRoom makes room for a new stream, and returns false if the stream must be refused
      * @param changed prompts the owner to check that this connection is still usable. Called on each timer tick and
      *     when the load balancer announces its shutdown
      */
@@ -70,13 +71,13 @@ final class AgentConnection extends TunnelConnection {
             EventLoops loops,
             Supplier<AgentFlows> flows,
             Function<TunnelTarget, Destination> destinations,
-            Predicate<WireStream> full,
+            Predicate<WireStream> makeRoom,
             Runnable changed) {
         super(channel, true, settingsOf(slot), PING_TICKS);
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.destinations = destinations;
-        this.full = full;
+        this.makeRoom = makeRoom;
         this.flows = flows;
         this.changed = changed;
         this.restMillis = slot % SLOTS == 0 ? FIRST_SLOT_REST_MILLIS : REST_MILLIS;
@@ -124,14 +125,8 @@ final class AgentConnection extends TunnelConnection {
         TunnelTarget target = TunnelTarget.parse(String.valueOf(head.method()), String.valueOf(head.authority()))
                 .orElse(null);
         Destination to = target == null ? Destination.NONE : destinations.apply(target);
-        // UDP flows have their own shares; see AgentFlows.
-        if (target != null
-                && !target.udp()
-                && to instanceof Destination.Sockets sockets
-                && !sockets.addresses().isEmpty()) {
-            stream.application = sockets.addresses().get(0);
-        }
-        if (streams().size() > MAX_STREAMS || full.test(stream)) {
+        stream.clientNumber = head.getInt(CLIENT_FIELD, 0);
+        if (streams().size() > MAX_STREAMS || !makeRoom.test(stream)) {
             refuse(streamId, TunnelConnectError.FULL);
         } else if (target != null && target.udp()) {
             relay(streamId, new AgentFlows.Key(target, head.getLong(DatagramFrames.FLOW_FIELD, 0)), to);
@@ -153,6 +148,23 @@ final class AgentConnection extends TunnelConnection {
             loop.executor().register(stream);
             stream.connect(sockets.addresses().get(0));
         }
+    }
+
+    /** Closes the newest stream of a client. Returns false if the client has no stream on this connection. */
+    boolean evict(int clientNumber) {
+        WireStream newest = streams().values().stream()
+                .filter(stream -> stream.clientNumber == clientNumber)
+                .max(Comparator.comparingInt(stream -> stream.id))
+                .orElse(null);
+        if (newest == null) {
+            return false;
+        }
+        if (newest.owner == null) {
+            refuse(newest.id, TunnelConnectError.FULL);
+        } else {
+            abortForLackOfMemory(newest, newest.owner);
+        }
+        return true;
     }
 
     private void refuse(int streamId, TunnelConnectError why) {

@@ -80,7 +80,10 @@ final class HubConnection extends TunnelConnection {
         stream.target(target);
         int id = nextId;
         nextId += 2;
-        Http2Headers head = new DefaultHttp2Headers().method(target.method()).authority(target.authority());
+        Http2Headers head = new DefaultHttp2Headers()
+                .method(target.method())
+                .authority(target.authority())
+                .setInt(CLIENT_FIELD, stream.clientNumber());
         writer.head(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
         stream.begin(add(id));
         if (id >= MANY_STREAMS) {

@@ -63,7 +63,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private boolean readScheduled;
     private int unreportedBytes;
 
-    /** Whose share of memory the window uses. A backend does not know the clients, so it has a share per application. */
+    /** The client that this stream serves. If there is no single known client, the application takes its place. */
     private long client;
 
     /** Number of buffers at the head of the write queue that have been passed to the tunnel thread. */
@@ -102,13 +102,26 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
         this.unread = new ReceiveBacklog(loop, () -> client, this::cutOff);
     }
 
+    /** See {@link MemoryLedger#areBuffersFull}. May be called from any thread. */
+    boolean areBuffersFull() {
+        return memory.areBuffersFull();
+    }
+
     WindowLender lender() {
         return memory.budget().lender();
     }
 
     @Override
     public void borrowFor(long clientKey) {
+        if (clientKey != client && stream != null) {
+            stream.nameClient(Long.hashCode(clientKey));
+        }
         client = clientKey;
+    }
+
+    /** Returns the number that stands for this stream's client at the backend. */
+    int clientNumber() {
+        return Long.hashCode(client);
     }
 
     // ---- reuse for another request; see the package description
@@ -400,7 +413,9 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
 
     private void begin(InetSocketAddress to, ChannelPromise promise) {
         remote = to;
-        client = to.hashCode();
+        if (client == 0) {
+            client = to.hashCode();
+        }
         connecting = promise;
         Future<?> deadline = eventLoop()
                 .schedule(() -> promise.tryFailure(late()), options.getConnectTimeoutMillis(), TimeUnit.MILLISECONDS);

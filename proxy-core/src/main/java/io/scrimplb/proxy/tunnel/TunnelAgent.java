@@ -12,6 +12,7 @@ import java.net.SocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,17 +42,14 @@ public final class TunnelAgent implements AutoCloseable {
      */
     public record Outage(String reason, Instant since) {}
 
-    /**
-     * Heap used by one stream and its socket. This estimate determines how many streams are allowed. Refusing new
-     * streams is better than running out of memory and closing existing ones.
-     */
+    /** Heap used by one stream and its socket. This estimate determines how many streams are allowed. */
     private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
     /**
-     * Keeps one application from using up the limit on tunnel streams. The number of streams to that
-     * application may be at most this multiple of the unused capacity. It can therefore take 80% of the limit.
+     * The streams that a tunnel keeps for each of its connections. The rest of the protocol's limit stays free, because the
+     * load balancer could otherwise not even ask for a stream for another client.
      */
-    private static final int SHARE_OF_FREE = 4;
+    private static final long KEPT_STREAMS = TunnelConnection.MAX_STREAMS / 5 * 4;
 
     private final long maxStreams;
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -147,7 +146,7 @@ public final class TunnelAgent implements AutoCloseable {
 
     private AgentConnection begin(Channel channel, int slot, Runnable changed) {
         AgentConnection connection =
-                new AgentConnection(channel, slot, loops, this::flows, destinations, this::isOverfull, () -> {
+                new AgentConnection(channel, slot, loops, this::flows, destinations, this::makeRoom, () -> {
                     inUse = streams(connections) > 0;
                     changed.run();
                 });
@@ -161,33 +160,35 @@ public final class TunnelAgent implements AutoCloseable {
     }
 
     /**
-     * Returns whether a new stream exceeds the total stream limit or the limit for its application. The stream counts
-     * must already include {@code added}.
+     * Makes room for a new stream, which the stream counts must already include. At the limit, the client with the most
+     * streams loses one. Returns false if that is the client of the new stream.
      */
-    private boolean isOverfull(WireStream added) {
+    private boolean makeRoom(WireStream added) {
         // With plenty of memory, the tunnel to one load balancer fills up before this process does.
         SocketAddress peer = added.connection.channel.remoteAddress();
         List<AgentConnection> sameTunnel = connections.stream()
                 .filter(connection -> Objects.equals(peer, connection.channel.remoteAddress()))
                 .toList();
-        return exceedsShare(added, connections, maxStreams)
-                || exceedsShare(
-                        added,
-                        sameTunnel,
-                        (long) Math.max(TunnelConnection.SLOTS, sameTunnel.size()) * TunnelConnection.MAX_STREAMS);
+        return makeRoom(added, sameTunnel, Math.max(TunnelConnection.SLOTS, sameTunnel.size()) * KEPT_STREAMS)
+                && makeRoom(added, connections, maxStreams);
     }
 
-    private static boolean exceedsShare(WireStream added, Collection<AgentConnection> among, long limit) {
-        InetSocketAddress application = added.application;
-        long free = limit - streams(among);
-        if (application == null || free < 0 || free > limit / SHARE_OF_FREE) {
-            return free < 0;
+    private static boolean makeRoom(WireStream added, Collection<AgentConnection> among, long limit) {
+        if (streams(among) <= limit) {
+            return true;
         }
-        long own = among.stream()
+        Map<Integer, Long> held = among.stream()
                 .flatMap(connection -> connection.streams().values().stream())
-                .filter(stream -> application.equals(stream.application))
-                .count();
-        return own > SHARE_OF_FREE * Math.max(1, free);
+                .collect(Collectors.groupingBy(stream -> stream.clientNumber, Collectors.counting()));
+        Map.Entry<Integer, Long> largest = Collections.max(held.entrySet(), Map.Entry.comparingByValue());
+        if (largest.getValue() > held.getOrDefault(added.clientNumber, 0L)) {
+            for (AgentConnection connection : among) {
+                if (connection.evict(largest.getKey())) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private static long streams(Collection<AgentConnection> among) {

@@ -47,6 +47,12 @@ abstract class TunnelConnection {
     static final char RESTS_SETTING = 0xf5c8;
 
     /**
+     * The request header with a number that stands for a stream's client. A backend that runs out of memory or streams
+     * needs it to find the client that holds the most.
+     */
+    static final String CLIENT_FIELD = "client";
+
+    /**
      * Number of connections per tunnel. With several connections, a lost packet or large download delays only some of
      * the requests.
      */
@@ -186,14 +192,6 @@ abstract class TunnelConnection {
         return stream;
     }
 
-    /** Tells the backend whom a stream serves, unless it knows that already. */
-    final void nameClient(WireStream stream, int number) {
-        if (!backend && stream.clientNumber != number) {
-            stream.clientNumber = number;
-            writer.client(stream.id, number);
-        }
-    }
-
     final void abort(WireStream stream) {
         // The error code tells the peer what to do with the data that it has buffered. A backend sends CONNECT_ERROR
         // ("deliver it"), because the application's last bytes may still be useful to the client. A load balancer sends
@@ -324,13 +322,14 @@ abstract class TunnelConnection {
             abortForLackOfMemory(stream, owner);
             return;
         }
+        owner.pauseIfBuffersAreFull(channel.config());
         if (ends) {
             owner.inputEnded();
             stream.endInput();
         }
     }
 
-    private void abortForLackOfMemory(WireStream stream, TunnelStream owner) {
+    final void abortForLackOfMemory(WireStream stream, TunnelStream owner) {
         owner.ended(new TunnelException("not enough memory to buffer its data"), true);
         abort(stream);
     }

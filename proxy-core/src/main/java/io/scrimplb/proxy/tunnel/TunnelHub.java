@@ -167,8 +167,10 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     @Override
-    public Channel newChannel(Loop loop) {
-        return new StreamChannel(loop, (channel, endpoint) -> open(channel, endpoint, false, 0));
+    public Channel newChannel(Loop loop, long client) {
+        StreamChannel stream = new StreamChannel(loop, (channel, endpoint) -> open(channel, endpoint, false, 0));
+        stream.borrowFor(client);
+        return stream;
     }
 
     @Override
@@ -186,6 +188,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint, boolean udp, long flow) {
         TunnelStream stream = new TunnelStream(channel, loopOr(channel.eventLoop()));
         stream.flow(flow);
+        stream.setClientNumber(channel.clientNumber());
         run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
         return stream;
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelConfig;
 import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.transport.Dialer;
@@ -27,6 +28,7 @@ final class TunnelStream {
     private volatile boolean waited;
     private TunnelTarget target = new TunnelTarget(0, 0);
     private long flow;
+    private int clientNumber;
     private boolean connected;
     private boolean inputEnded;
 
@@ -82,6 +84,16 @@ final class TunnelStream {
             if (at != null && !at.hasUnsentBytes()) {
                 at.marksNextFrame = true;
                 at.expectsMark = true;
+            }
+        });
+    }
+
+    /** Tells the backend that the stream now serves another client. */
+    void nameClient(int number) {
+        ask(() -> {
+            WireStream at = wire;
+            if (at != null && !closed) {
+                at.connection.writer.client(at.id, number);
             }
         });
     }
@@ -186,6 +198,15 @@ final class TunnelStream {
         flow = number;
     }
 
+    /** Returns the number of the client that the stream was opened for. Only used on a load balancer. */
+    int clientNumber() {
+        return clientNumber;
+    }
+
+    void setClientNumber(int number) {
+        clientNumber = number;
+    }
+
     /** Returns whether the backend is still connecting to the endpoint. No data is sent during this phase. */
     boolean isConnecting() {
         return !connected && !closed && !released;
@@ -236,6 +257,16 @@ final class TunnelStream {
         arrived = null;
         if (bytes != null && (released || !tell(() -> channel.received(bytes)))) {
             bytes.release();
+        }
+    }
+
+    /**
+     * If the buffers are full, stops reading from the tunnel's socket until the channel's event loop has caught up. Only that
+     * loop can free memory, and data that is on its way there is not charged to any client yet.
+     */
+    void pauseIfBuffersAreFull(ChannelConfig socket) {
+        if (socket.isAutoRead() && channel.areBuffersFull() && tell(() -> ask(() -> socket.setAutoRead(true)))) {
+            socket.setAutoRead(false);
         }
     }
 

@@ -52,10 +52,7 @@ final class TunnelWriter {
     /** The answer to {@link #RECALL_CREDIT}, which states how many bytes of credit were given up. */
     static final byte RETURN_CREDIT = (byte) 0xf1;
 
-    /**
-     * A custom frame type with a number that stands for the client of a large response. A backend that runs out of memory
-     * needs it to find the client that holds the most.
-     */
+    /** A custom frame type that replaces the {@link TunnelConnection#CLIENT_FIELD} when another client reuses a stream. */
     static final byte CLIENT = (byte) 0xf2;
 
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;

@@ -5,7 +5,6 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.scrimplb.proxy.transport.TunnelException;
 import io.scrimplb.proxy.transport.loop.WindowEstimator;
-import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -28,11 +27,7 @@ final class WireStream {
     @Nullable
     TunnelStream owner;
 
-    /** On a backend, the address of the application that this stream leads to; otherwise null. */
-    @Nullable
-    InetSocketAddress application;
-
-    /** The number in the last {@link TunnelWriter#CLIENT} frame of this stream, or 0 if there has been none. */
+    /** On a backend, the client that this stream serves; see {@link TunnelConnection#CLIENT_FIELD}. */
     int clientNumber;
 
     /** Whether this stream is in the round-robin queue of the {@link TunnelWriter}. */
@@ -184,9 +179,7 @@ final class WireStream {
     /** Records that received bytes have been consumed on behalf of a client, and lets the peer send more. */
     void read(int bytes, long client) {
         if (window != null) {
-            if (!closed) {
-                connection.nameClient(this, Long.hashCode(client));
-            }
+
             window.setClient(client);
             window.consumed(bytes, closed || inputEnded ? 0 : Long.MAX_VALUE);
             grantCredit(window);

@@ -21,7 +21,6 @@ import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
-import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.transport.Prober;
@@ -29,6 +28,7 @@ import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -41,7 +41,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -315,31 +314,35 @@ final class TunnelTest {
         assertThat(two.get(0).get("a.test", "/").text()).isEqualTo("home");
     }
 
-    @ParameterizedTest
+    @ParameterizedTest(name = "by TCP: {0}")
     @ValueSource(booleans = {true, false})
-    void aFloodedApplicationLeavesStreamsToOtherApplications(boolean unixSocket) throws Exception {
-        HttpEndpoint flooded = proxy.with(HttpEndpoint.named("flooded"));
-        HttpEndpoint other = proxy.with(HttpEndpoint.named("other"));
-        Optional<LocalEndpoint> local = Optional.of(() -> "unix:/flooded");
-        tunnel.startBackend(10, tunnel.port())
-                .loops()
-                .dialer()
-                .addLocalEndpoints(
-                        address -> unixSocket && address.equals(flooded.address()) ? local : Optional.empty());
+    void theClientWithTheMostStreamsLosesOneToANewcomer(boolean raw) throws Exception {
+        HttpEndpoint endpoint = proxy.with(
+                HttpEndpoint.start(exchange -> exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nbegun")));
+        tunnel.startBackend(4, tunnel.port());
         tunnel.awaitOpen();
-        proxy.swap(SpecBuilder.bare()
-                .upstream("a", tunnel.announce(flooded.address()))
-                .queue(SpecBuilder.NO_WAITING)
-                .tcp("flooded", "a")
-                .upstream("b", tunnel.announce(other.address()))
-                .tcp("other", "b"));
-        Function<String, RawClient> connect = name -> proxy.with(RawClient.connect(proxy.address(name)));
-        for (int i = 0; i < 8; i++) {
-            assertThat(connect.apply("flooded").get("a.test", "/").text()).isEqualTo("flooded");
-        }
+        InetSocketAddress home = tunnel.announce(endpoint.address());
+        proxy.swap((raw ? SpecBuilder.tcpTo(home) : SpecBuilder.webTo(home)).queue(SpecBuilder.NO_WAITING));
+        InetSocketAddress port = raw ? proxy.address("raw") : proxy.web();
+        List<RawClient> greedy =
+                List.of(download("127.0.0.2", port), download("127.0.0.2", port), download("127.0.0.2", port));
+        RawClient modest = download("127.0.0.3", port);
 
-        assertThat(connect.apply("flooded").closedWithin(PATIENCE)).isTrue();
-        assertThat(connect.apply("other").get("a.test", "/").text()).isEqualTo("other");
+        download("127.0.0.4", port);
+
+        Duration moment = Duration.ofMillis(10);
+        await().until(() -> greedy.get(0).closedWithin(moment)
+                || greedy.get(1).closedWithin(moment)
+                || greedy.get(2).closedWithin(moment));
+        assertThat(modest.closedWithin(moment)).isFalse();
+    }
+
+    private RawClient download(String from, InetSocketAddress port) throws IOException {
+        RawClient client = proxy.with(
+                RawClient.over(new Socket(port.getAddress(), port.getPort(), InetAddress.getByName(from), 0)));
+        client.head("GET / HTTP/1.1", "Host: a.test").responseHead();
+        assertThat(client.exactText(5)).isEqualTo("begun");
+        return client;
     }
 
     @Test

@@ -74,7 +74,8 @@ class ProberTest {
 
     @Test
     void failuresBehindATunnelAreClassifiedLikeThoseOfASocket() {
-        assertThat(Result.of(TunnelException.full())).isEqualTo(Result.REFUSED);
+        assertThat(Result.of(new TunnelException("connection refused"))).isEqualTo(Result.REFUSED);
+        assertThat(Result.of(TunnelException.full())).isEqualTo(Result.LOCAL_FAILURE);
         assertThat(Result.of(new ConnectTimeoutException("no response from the application behind the tunnel")))
                 .isEqualTo(Result.TIMED_OUT);
     }

@@ -117,6 +117,24 @@ final class TunnelWindowTest {
     }
 
     @Test
+    void whileBuffersAreFullATunnelWaitsForTheLoopThatCanFreeThem() {
+        stream.owner.connected();
+        ByteBuf otherData = Unpooled.directBuffer(17 << 20);
+        try {
+            channel.pipeline()
+                    .fireChannelRead(Http2Frames.begin(Unpooled.buffer(), 1, Http2FrameTypes.DATA, 0, 1)
+                            .writeZero(1));
+            channel.pipeline().fireChannelReadComplete();
+            assertThat(channel.config().isAutoRead()).isFalse();
+
+            channel.runPendingTasks();
+            assertThat(channel.config().isAutoRead()).isTrue();
+        } finally {
+            otherData.release();
+        }
+    }
+
+    @Test
     void aSenderReturnsOnlyTheCreditBeyondItsInitialWindow() {
         receiveCredit(Http2FrameTypes.WINDOW_UPDATE, 1000);
 

@@ -33,8 +33,6 @@ final class TestEndpoint implements AutoCloseable {
     private final AtomicLong requests = new AtomicLong();
     private final Thread accepting = new Thread(this::accept, "origin");
 
-    private volatile boolean smallBuffers;
-
     private TestEndpoint(ServerSocket server, Application application) {
         this.server = server;
         this.application = application;
@@ -67,11 +65,6 @@ final class TestEndpoint implements AutoCloseable {
         out.write((head + body).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** From now on, a response that nobody reads takes kilobytes of this machine's memory instead of megabytes. */
-    void useSmallBuffers() {
-        smallBuffers = true;
-    }
-
     int port() {
         return server.getLocalPort();
     }
@@ -101,9 +94,7 @@ final class TestEndpoint implements AutoCloseable {
     private void serve(Socket socket) {
         try (socket) {
             socket.setTcpNoDelay(true);
-            if (smallBuffers) {
-                socket.setSendBufferSize(64 * 1024);
-            }
+
             InputStream in = new BufferedInputStream(socket.getInputStream(), 64 * 1024);
             while (true) {
                 String[] line = HttpClientConnection.line(in).split(" ", 3);

@@ -6,6 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
@@ -16,7 +28,9 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,9 +46,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -73,6 +87,7 @@ class ZeroWindowIT {
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int REQUESTS_PER_SAMPLE = 5;
     private static final int LARGE = 40 << 20;
+    private static final int PICTURE = 500_000;
     private static final int SLOW_READ_BYTES = 32 * 1024;
     private static final byte[] LARGE_REQUEST = "GET /large HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(US_ASCII);
 
@@ -113,7 +128,7 @@ class ZeroWindowIT {
 
     private final Queue<Socket> sockets = new ConcurrentLinkedQueue<>();
     private Scrimp balancer;
-    private TestEndpoint origin;
+    private volatile boolean smallSendBuffers;
     private int port;
     private int tcpPort;
     private int originPort;
@@ -131,6 +146,40 @@ class ZeroWindowIT {
 
         // A container has half as much again for the sockets that the total does not count.
         assertThat(median).isLessThan(plan.socketBytes() * 3 / 2);
+    }
+
+    @Test
+    void fiveVisitorsOfAGalleryFitIntoAContainer() throws Exception {
+        MemoryPlan plan = MemoryPlan.ofContainer(Role.LOAD_BALANCER, OptionalLong.empty(), CONTAINER_BYTES);
+        rig.confineNext(CONTAINER_BYTES);
+        start(plan, false);
+        for (int i = 0; i < 5; i++) {
+            Socket visitor =
+                    new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.1." + (1 + i)), 0);
+            sockets.add(visitor);
+            visitor.setSoTimeout(PATIENCE_MILLIS);
+            visitor.getOutputStream().write(Flood.prefaceWithWindow(6 << 20));
+            visitor.getOutputStream().write(Flood.requests(0, 100, "/picture"));
+        }
+
+        awaitFullSockets();
+
+        Figures.tell("five galleries", proxyBytes() / MB + " MB in sockets");
+        assertThat(proxyBytes()).isLessThan(plan.socketBytes());
+        for (Socket visitor : sockets) {
+            readData(visitor, 100L * PICTURE);
+        }
+        assertThat(balancer.stderr()).noneMatch(line -> line.contains("exhausted"));
+    }
+
+    /** Reads HTTP/2 frames until their DATA amounts to so many bytes. */
+    private static void readData(Socket socket, long bytes) throws IOException {
+        DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
+        for (long read = 0; read < bytes; ) {
+            int lengthAndType = in.readInt();
+            in.skipNBytes(Byte.BYTES + Integer.BYTES + (lengthAndType >>> 8));
+            read += (lengthAndType & 0xff) == 0 ? lengthAndType >>> 8 : 0;
+        }
     }
 
     @ParameterizedTest(name = "{0} with {1} MB, through a tunnel: {2}")
@@ -171,17 +220,22 @@ class ZeroWindowIT {
     private long settledBytes(String proxy, Attack attack) throws Exception {
         Waiting.routed(port, "a", "served");
         launch(attack);
-        AtomicLong most = new AtomicLong();
-        await().during(Duration.ofSeconds(2)).until(() -> {
-            long bytes = proxyBytes() + applicationBytes();
-            return bytes > 0 && bytes <= most.getAndAccumulate(bytes, Math::max);
-        });
+        long most = awaitFullSockets();
         Figures.tell(
                 attack + " at " + proxy,
                 "%d MB in its sockets, %d MB in the application's"
                         .formatted(proxyBytes() / MB, applicationBytes() / MB));
         closeSockets();
         Waiting.until("the application's sockets are empty", () -> applicationBytes() == 0);
+        return most;
+    }
+
+    private long awaitFullSockets() {
+        AtomicLong most = new AtomicLong();
+        await().during(Duration.ofSeconds(2)).until(() -> {
+            long bytes = proxyBytes() + applicationBytes();
+            return bytes > 0 && bytes <= most.getAndAccumulate(bytes, Math::max);
+        });
         return most.get();
     }
 
@@ -194,7 +248,7 @@ class ZeroWindowIT {
      * load balancer's sockets.
      */
     private long withstand(Attack attack) throws Exception {
-        origin.useSmallBuffers();
+        smallSendBuffers = true;
         Socket paused = rig.closing(new Socket(InetAddress.getLoopbackAddress(), port));
         paused.setSoTimeout(PATIENCE_MILLIS);
         paused.getOutputStream().write(LARGE_REQUEST);
@@ -356,8 +410,7 @@ class ZeroWindowIT {
 
     private void start(MemoryPlan plan, boolean tunnel) throws Exception {
         Prerequisite.program("ss");
-        origin = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)));
-        originPort = origin.port();
+        originPort = startApplication();
         port = Ports.listen();
         tcpPort = Ports.listen();
         rig.closing((AutoCloseable) this::closeSockets);
@@ -425,18 +478,51 @@ class ZeroWindowIT {
                 .sum();
     }
 
-    private static void answer(String target, OutputStream out) throws IOException {
-        if (target.equals("/")) {
-            TestEndpoint.reply(out, "served");
-            return;
+    private int startApplication() throws InterruptedException {
+        EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        rig.closing((AutoCloseable)
+                () -> loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync());
+        Channel listener = new ServerBootstrap()
+                .group(loop)
+                .channel(NioServerSocketChannel.class)
+                .childHandler(new Application())
+                .bind(InetAddress.getLoopbackAddress(), 0)
+                .sync()
+                .channel();
+        return ((InetSocketAddress) listener.localAddress()).getPort();
+    }
+
+    /** With a thread for each connection, the application would give way to an attack before the load balancer does. */
+    @ChannelHandler.Sharable
+    private final class Application extends SimpleChannelInboundHandler<ByteBuf> {
+        private final ByteBuffer zeros = ByteBuffer.allocateDirect(LARGE);
+
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            if (smallSendBuffers) {
+                ctx.channel().config().setOption(ChannelOption.SO_SNDBUF, 64 * 1024);
+            }
         }
-        if (target.equals("/late")) {
-            LockSupport.parkNanos(LATE_NANOS);
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext ctx, ByteBuf request) {
+            switch (request.toString(US_ASCII).split(" ", 3)[1]) {
+                case "/large" -> reply(ctx, zeros);
+                case "/late" -> ctx.executor().schedule(() -> reply(ctx, zeros), LATE_NANOS, TimeUnit.NANOSECONDS);
+                case "/picture" -> reply(ctx, zeros.slice(0, PICTURE));
+                default -> reply(ctx, US_ASCII.encode("served"));
+            }
         }
-        out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + LARGE + "\r\n\r\n").getBytes(US_ASCII));
-        byte[] part = new byte[64 * 1024];
-        for (int sent = 0; sent < LARGE; sent += part.length) {
-            out.write(part);
+
+        private void reply(ChannelHandlerContext ctx, ByteBuffer body) {
+            ctx.write(Unpooled.copiedBuffer(
+                    "HTTP/1.1 200 OK\r\nContent-Length: " + body.remaining() + "\r\n\r\n", US_ASCII));
+            ctx.writeAndFlush(Unpooled.wrappedBuffer(body));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            ctx.close();
         }
     }
 }

@@ -64,9 +64,6 @@ public final class Footprint {
     /** The state of zstd for one response, with a window of 64 KiB. */
     public static final int ZSTD = 600_000;
 
-    /** The receive buffer of a socket that the proxy has stopped reading from. A distant peer's buffer can be larger. */
-    static final int STALLED_INPUT = KernelSocket.RECEIVE_BUFFER_BYTES;
-
     private static final AttributeKey<Integer> ADDED = AttributeKey.valueOf(Footprint.class, "added");
 
     private Footprint() {}
@@ -76,7 +73,8 @@ public final class Footprint {
      * stream stands for the socket at its far end. Must be called on the channel's event loop.
      */
     public static int ofStalled(Channel channel) {
-        return (channel.config().isAutoRead() ? 0 : STALLED_INPUT) + ofStalledOutput(channel);
+        return (channel.config().isAutoRead() ? 0 : KernelSocket.receiveBufferBytes(channel))
+                + ofStalledOutput(channel);
     }
 
     /** Like {@link #ofStalled}, for the sending direction alone. */

@@ -44,6 +44,9 @@ public final class MemoryBudget {
      */
     private static final long SHORTAGE_NANOS = 2_000_000_000L;
 
+    /** A smaller total for sockets would hold under 640 stalled transfers, or six browsers that load a gallery. */
+    private static final long AMPLE_SOCKET_BYTES = 80L << 20;
+
     private final long heapBytes;
     private final long bufferBytes;
     private final long socketBytes;
@@ -119,6 +122,11 @@ public final class MemoryBudget {
             lender = new WindowLender(bufferBytes / 5 * 4, TightAllocator::unpooledBytes);
         }
         return lender;
+    }
+
+    /** Returns whether the total for sockets is so small that near endpoints should get smaller receive buffers. */
+    public boolean needsSmallSockets() {
+        return socketBytes < AMPLE_SOCKET_BYTES;
     }
 
     /** Returns the limit for all connections together. */

@@ -390,7 +390,7 @@ public final class MemoryLedger {
             ctx.fireChannelReadComplete();
             if (!ctx.channel().config().isAutoRead()
                     && ctx.channel().attr(HAS_STALLED).setIfAbsent(true) == null) {
-                newlyStalledBytes += Footprint.STALLED_INPUT;
+                newlyStalledBytes += KernelSocket.receiveBufferBytes(ctx.channel());
             }
         }
     }

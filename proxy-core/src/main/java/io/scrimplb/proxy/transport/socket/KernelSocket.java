@@ -2,10 +2,12 @@ package io.scrimplb.proxy.transport.socket;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
+import io.netty.util.AttributeKey;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -42,7 +44,12 @@ public final class KernelSocket {
      * The receive buffer for a near peer, which carries about 1 Gbit/s at {@link #NEAR_MICROS}. It fills up whenever the
      * other side of the transfer is slower, and the kernel would let it grow to many megabytes.
      */
-    public static final int RECEIVE_BUFFER_BYTES = 128 * 1024;
+    private static final int RECEIVE_BUFFER_BYTES = 128 * 1024;
+
+    /** The receive buffer for a near endpoint if socket memory is tight. It carries over 1 Gbit/s within one machine. */
+    private static final int SMALL_RECEIVE_BUFFER_BYTES = 48 * 1024;
+
+    private static final AttributeKey<Boolean> HAS_SMALL_BUFFER = AttributeKey.valueOf(KernelSocket.class, "small");
 
     /** A peer is near if the round trip is shorter than this. */
     private static final long NEAR_MICROS = 1_000;
@@ -88,7 +95,7 @@ public final class KernelSocket {
      * to the kernel, which adapts it to the line. With NIO, only loopback is known to be near.
      */
     public static void limitReceiveBuffer(Channel channel) {
-        if (!(channel instanceof SocketChannel socket) || !isNear(socket)) {
+        if (!(channel instanceof SocketChannel socket) || channel.hasAttr(HAS_SMALL_BUFFER) || !isNear(socket)) {
             return;
         }
         try {
@@ -101,9 +108,23 @@ public final class KernelSocket {
         }
     }
 
-    private static boolean isNear(SocketChannel socket) {
-        InetSocketAddress peer = socket.remoteAddress();
-        return (peer != null && peer.getAddress().isLoopbackAddress())
+    /** Applies {@link #SMALL_RECEIVE_BUFFER_BYTES} to a socket that has not connected, and so has offered no window yet. */
+    public static void useSmallReceiveBuffer(Channel channel) {
+        channel.config().setOption(ChannelOption.SO_RCVBUF, SMALL_RECEIVE_BUFFER_BYTES / 2);
+        channel.attr(HAS_SMALL_BUFFER).set(true);
+        // A few segments must fit into the buffer.
+        limitSegments(channel);
+    }
+
+    /** Returns the size of a socket's receive buffer without a system call. A distant peer's buffer can be larger. */
+    public static int receiveBufferBytes(Channel channel) {
+        return channel.hasAttr(HAS_SMALL_BUFFER) ? SMALL_RECEIVE_BUFFER_BYTES : RECEIVE_BUFFER_BYTES;
+    }
+
+    /** Returns whether the peer of a connected socket is less than {@link #NEAR_MICROS} away. */
+    public static boolean isNear(Channel socket) {
+        return (socket.remoteAddress() instanceof InetSocketAddress peer
+                        && peer.getAddress().isLoopbackAddress())
                 || (socket instanceof EpollSocketChannel && roundTripMicros(socket) < NEAR_MICROS);
     }
 
