@@ -8,7 +8,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.invoke.VarHandle;
 
-/** Accesses QUIC stream state that Netty 4.2.22 does not expose. Each method works around the bug that it describes. Methods must be called on the stream's event loop. */
+/**
+ * Accesses QUIC stream state that Netty 4.2.22 does not expose. Each method works around the bug that it describes.
+ * Methods must be called on the stream's event loop.
+ */
 final class QuicInternals {
     private static final String PACKAGE = "io.netty.handler.codec.quic.";
 

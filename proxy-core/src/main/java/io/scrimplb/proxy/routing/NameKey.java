@@ -7,7 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host or path as a map key that ignores ASCII case. It refers to a range of bytes, so that a lookup need not copy them from the request. Keys are comparable, which keeps a {@link java.util.HashMap} fast when names collide.
+ * A host or path as a map key that ignores ASCII case. It refers to a range of bytes, so that a lookup need not copy
+ * them from the request. Keys are comparable, which keeps a {@link java.util.HashMap} fast when names collide.
  */
 final class NameKey implements Comparable<NameKey> {
     private final byte[] bytes;

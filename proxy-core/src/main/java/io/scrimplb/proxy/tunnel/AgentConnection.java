@@ -38,13 +38,13 @@ final class AgentConnection extends TunnelConnection {
     private static final int PING_TICKS = 20;
 
     /** Ping interval of an idle connection. Some routers drop a connection after 30 s of silence. */
-    private static final long REST_MILLIS = 25_000;
+    private static final long IDLE_PING_MILLIS = 25_000;
 
     /**
      * Idle ping interval for the first of a tunnel's connections. This connection is pinged more often than the others,
      * to detect a broken tunnel quickly.
      */
-    private static final long FIRST_SLOT_REST_MILLIS = 3_000;
+    private static final long FIRST_SLOT_IDLE_PING_MILLIS = 3_000;
 
     /** Connect timeout for each of an application's addresses. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
@@ -55,7 +55,7 @@ final class AgentConnection extends TunnelConnection {
     private final Predicate<WireStream> makeRoom;
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
-    private final long restMillis;
+    private final long idlePingMillis;
     private int lastId;
     private boolean goneAway;
 
@@ -80,27 +80,27 @@ final class AgentConnection extends TunnelConnection {
         this.makeRoom = makeRoom;
         this.flows = flows;
         this.changed = changed;
-        this.restMillis = slot % SLOTS == 0 ? FIRST_SLOT_REST_MILLIS : REST_MILLIS;
+        this.idlePingMillis = slot % SLOTS == 0 ? FIRST_SLOT_IDLE_PING_MILLIS : IDLE_PING_MILLIS;
     }
 
     private static Http2Settings settingsOf(int slot) {
         Http2Settings settings = new Http2Settings().maxConcurrentStreams(MAX_STREAMS);
         settings.put(SLOT_SETTING, Long.valueOf(slot));
-        settings.put(RESTS_SETTING, Long.valueOf(1));
+        settings.put(IDLE_PING_SETTING, Long.valueOf(1));
         return settings;
     }
 
     /** Returns whether the connection appears healthy and the load balancer is expected to keep using it. */
     boolean isGood() {
-        return channel.isActive() && !goneAway && !isDoubtful();
+        return channel.isActive() && !goneAway && !isUnresponsive();
     }
 
     @Override
     void settings(Http2Settings theirs) {}
 
     @Override
-    long restMillis() {
-        return restMillis;
+    long idlePingMillis() {
+        return idlePingMillis;
     }
 
     @Override

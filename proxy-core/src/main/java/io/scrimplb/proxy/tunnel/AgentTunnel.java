@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  */
 final class AgentTunnel {
     /** Starts HTTP/2 on a channel once the load balancer's first bytes have arrived. */
-    interface Speaker {
+    interface ConnectionFactory {
         AgentConnection begin(Channel channel, int slot, Runnable changed);
     }
 
@@ -55,7 +55,7 @@ final class AgentTunnel {
     private final InetSocketAddress loadBalancer;
     private final Loop loop;
     private final Consumer<Channel> handshake;
-    private final Speaker speaker;
+    private final ConnectionFactory connectionFactory;
     private final @Nullable AgentConnection[] slots = new AgentConnection[TunnelConnection.SLOTS];
     private long pauseMillis = PAUSE_MILLIS;
 
@@ -66,11 +66,15 @@ final class AgentTunnel {
     private String reason = "not connected yet";
     private volatile TunnelAgent.@Nullable Outage outage;
 
-    AgentTunnel(InetSocketAddress loadBalancer, Loop loop, Consumer<Channel> handshake, Speaker speaker) {
+    AgentTunnel(
+            InetSocketAddress loadBalancer,
+            Loop loop,
+            Consumer<Channel> handshake,
+            ConnectionFactory connectionFactory) {
         this.loadBalancer = loadBalancer;
         this.loop = loop;
         this.handshake = handshake;
-        this.speaker = speaker;
+        this.connectionFactory = connectionFactory;
         this.outage = new TunnelAgent.Outage(reason, Instant.now());
     }
 
@@ -181,7 +185,7 @@ final class AgentTunnel {
             }
             over = true;
             try {
-                slots[slot] = speaker.begin(ctx.channel(), numberOf(slot), AgentTunnel.this::check);
+                slots[slot] = connectionFactory.begin(ctx.channel(), numberOf(slot), AgentTunnel.this::check);
                 ctx.channel().closeFuture().addListener(closed -> check());
                 ctx.fireChannelRead(message);
                 ctx.pipeline().remove(this);

@@ -19,7 +19,7 @@ final class HubConnection extends TunnelConnection {
      * How long a connection may be idle before the load balancer pings the backend. This is a fallback, as the backend
      * normally sends a ping of its own sooner.
      */
-    private static final long REST_MILLIS = 35_000;
+    private static final long IDLE_PING_MILLIS = 35_000;
 
     /** Stream ID at which the backend is asked to open a new connection, well before the IDs run out. */
     private static final int MANY_STREAMS = 1 << 30;
@@ -31,15 +31,15 @@ final class HubConnection extends TunnelConnection {
      * <p>The load balancer must acknowledge each of these frames. Without a limit, a backend that keeps sending but
      * never reads could fill the load balancer's memory with queued acknowledgements.
      */
-    static final int MAX_QUESTIONS = 32;
+    static final int MAX_CONTROL_FRAMES = 32;
 
     private final Consumer<HubConnection> changed;
     private long slot = -1;
     private long allowedStreams = MAX_STREAMS;
     private int nextId = 1;
-    private int questions;
+    private int controlFrames;
     private boolean retired;
-    private boolean backendRests;
+    private boolean backendAllowsIdlePings;
 
     /** @param changed called when the connection becomes ready, and when it stops accepting new streams */
     HubConnection(Channel channel, Consumer<HubConnection> changed) {
@@ -70,7 +70,7 @@ final class HubConnection extends TunnelConnection {
      * small requests avoid a connection that carries a download.
      */
     long load() {
-        return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / WireStream.INITIAL_WINDOW_BYTES;
+        return isUnresponsive() ? Long.MAX_VALUE : streams().size() + recentBytes() / WireStream.INITIAL_WINDOW_BYTES;
     }
 
     /**
@@ -127,7 +127,7 @@ final class HubConnection extends TunnelConnection {
         // the connection below.
         boolean drained = writer.isDrained();
         super.tick();
-        questions = Math.max(0, questions - 1);
+        controlFrames = Math.max(0, controlFrames - 1);
         if (retired && drained && streams().isEmpty()) {
             channel.close();
         }
@@ -139,15 +139,15 @@ final class HubConnection extends TunnelConnection {
     }
 
     @Override
-    long restMillis() {
+    long idlePingMillis() {
         // Keep the timer at full speed after a burst of pings. The rate limit allows one ping per timer tick, so a
         // slower timer could make normal pings look like a flood.
-        return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
+        return backendAllowsIdlePings && !retired && controlFrames <= 1 ? IDLE_PING_MILLIS : 0;
     }
 
     private void asked() {
         wake();
-        if (++questions > MAX_QUESTIONS) {
+        if (++controlFrames > MAX_CONTROL_FRAMES) {
             cut();
         }
     }
@@ -164,7 +164,7 @@ final class HubConnection extends TunnelConnection {
                 return;
             }
             slot = said;
-            backendRests = theirs.containsKey(RESTS_SETTING);
+            backendAllowsIdlePings = theirs.containsKey(IDLE_PING_SETTING);
             changed.accept(this);
         }
     }

@@ -44,7 +44,7 @@ abstract class TunnelConnection {
      * A custom HTTP/2 setting sent by backends. It allows the load balancer to ping less often while the connection has
      * no streams.
      */
-    static final char RESTS_SETTING = 0xf5c8;
+    static final char IDLE_PING_SETTING = 0xf5c8;
 
     /**
      * The request header with a number that stands for a stream's client. A backend that runs out of memory or streams
@@ -68,10 +68,10 @@ abstract class TunnelConnection {
      * After five timer ticks (2.5 s) of silence, we suspect a broken connection and try another. A healthy connection
      * with open streams carries a ping every second.
      */
-    private static final int DOUBTFUL_TICKS = 5;
+    private static final int UNRESPONSIVE_TICKS = 5;
 
     /** How long the peer may be silent, in timer ticks, before this side tests the connection with a ping. */
-    private static final int QUIET_TICKS = DOUBTFUL_TICKS - 2;
+    private static final int QUIET_TICKS = UNRESPONSIVE_TICKS - 2;
 
     /** How many timer ticks the peer may stay silent before the connection is closed. */
     private static final int DEAD_TICKS = 30;
@@ -104,8 +104,8 @@ abstract class TunnelConnection {
 
     private int ticks;
     private int silentTicks;
-    private volatile boolean doubtful;
-    private boolean resting;
+    private volatile boolean unresponsive;
+    private boolean idle;
     private Future<?> timer;
 
     /** The value of {@code ticks} when the last ping was queued. */
@@ -161,8 +161,8 @@ abstract class TunnelConnection {
      * Returns whether the peer has been silent for so long that the connection may be broken. May be called from any
      * thread.
      */
-    final boolean isDoubtful() {
-        return doubtful;
+    final boolean isUnresponsive() {
+        return unresponsive;
     }
 
     /** Returns the time of the tunnel thread's clock, in nanoseconds. */
@@ -218,17 +218,17 @@ abstract class TunnelConnection {
     /**
      * Returns the longer timer interval to use while the connection has no streams, or 0 to keep the normal interval.
      */
-    abstract long restMillis();
+    abstract long idlePingMillis();
 
     private Future<?> plan(long millis) {
         return channel.eventLoop().schedule(this::onTimer, millis, TimeUnit.MILLISECONDS);
     }
 
     private void onTimer() {
-        boolean rested = resting;
-        resting = !rested && silentTicks == 0 && streams.isEmpty() && restMillis() > 0;
-        timer = plan(resting ? restMillis() : TICK_MILLIS);
-        if (rested) {
+        boolean wasIdle = idle;
+        idle = !wasIdle && silentTicks == 0 && streams.isEmpty() && idlePingMillis() > 0;
+        timer = plan(idle ? idlePingMillis() : TICK_MILLIS);
+        if (wasIdle) {
             silentTicks = 1;
             pingUnlessOneWaits();
         } else {
@@ -238,8 +238,8 @@ abstract class TunnelConnection {
 
     /** Restarts the regular timer ticks if they were suspended because the connection was idle. */
     final void wake() {
-        if (resting && channel.isActive()) {
-            resting = false;
+        if (idle && channel.isActive()) {
+            idle = false;
             timer.cancel(false);
             timer = plan(TICK_MILLIS);
         }
@@ -250,7 +250,7 @@ abstract class TunnelConnection {
      * second, the connection is treated as possibly broken.
      */
     final void verify() {
-        if (resting) {
+        if (idle) {
             wake();
             silentTicks = QUIET_TICKS;
             pingUnlessOneWaits();
@@ -262,15 +262,15 @@ abstract class TunnelConnection {
      * {@link #TICK_MILLIS}, except while the connection is idle.
      */
     void tick() {
-        recentBytes = resting ? 0 : recentBytes / 2;
+        recentBytes = idle ? 0 : recentBytes / 2;
         ticks++;
         for (WireStream stream : streams.values()) {
             stream.sweep();
         }
-        doubtful = ++silentTicks >= DOUBTFUL_TICKS;
+        unresponsive = ++silentTicks >= UNRESPONSIVE_TICKS;
         if (silentTicks >= DEAD_TICKS || (writer.pingWaits() && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
-        } else if (!resting && (ticks % pingTicks == 0 || silentTicks == QUIET_TICKS)) {
+        } else if (!idle && (ticks % pingTicks == 0 || silentTicks == QUIET_TICKS)) {
             pingUnlessOneWaits();
         }
     }
@@ -425,7 +425,7 @@ abstract class TunnelConnection {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) throws Http2Exception {
             silentTicks = 0;
-            doubtful = false;
+            unresponsive = false;
             ByteBuf bytes = (ByteBuf) message;
             try {
                 reader.read(ctx, bytes);

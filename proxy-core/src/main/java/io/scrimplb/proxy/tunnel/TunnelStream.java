@@ -49,7 +49,7 @@ final class TunnelStream {
      */
     boolean hasBegunAtOnce() {
         WireStream at = wire;
-        return at != null && !waited && !at.connection.isDoubtful();
+        return at != null && !waited && !at.connection.isUnresponsive();
     }
 
     /** Sends buffers, and takes ownership of them. */

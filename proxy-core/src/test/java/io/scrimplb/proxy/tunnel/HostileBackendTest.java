@@ -94,13 +94,13 @@ final class HostileBackendTest {
     @ParameterizedTest
     @CsvSource({Http2FrameTypes.PING + ", 8", Http2FrameTypes.SETTINGS + ", 0"})
     void itMayAskAsOftenAsItNeedsButNotWithoutEnd(int type, int bytes) {
-        for (int i = 0; i < 2 * HubConnection.MAX_QUESTIONS; i++) {
+        for (int i = 0; i < 2 * HubConnection.MAX_CONTROL_FRAMES; i++) {
             send(type, 0, 0, new int[bytes]);
             connection.tick();
         }
         assertThat(channel.isOpen()).isTrue();
 
-        for (int i = 0; i <= HubConnection.MAX_QUESTIONS; i++) {
+        for (int i = 0; i <= HubConnection.MAX_CONTROL_FRAMES; i++) {
             send(type, 0, 0, new int[bytes]);
         }
         assertThat(channel.isOpen()).isFalse();

@@ -32,13 +32,13 @@ final class RestingConnectionTest {
     void aBackendThatPingsNowAndThenGetsNoPingsAndKeepsItsConnection() {
         open(SLOT + RESTS);
 
-        for (int i = 0; i < 2 * HubConnection.MAX_QUESTIONS; i++) {
+        for (int i = 0; i < 2 * HubConnection.MAX_CONTROL_FRAMES; i++) {
             assertThat(writesIn(25, true)).isZero();
             send(Http2FrameTypes.PING, 0, PING);
             channel.releaseOutbound();
         }
 
-        assertThat(connection.isDoubtful()).isFalse();
+        assertThat(connection.isUnresponsive()).isFalse();
         assertThat(channel.isOpen()).isTrue();
     }
 
@@ -46,7 +46,7 @@ final class RestingConnectionTest {
     void pingsThatComeInPairsDoNotAddUpOverManyRests() {
         open(SLOT + RESTS);
 
-        for (int i = 0; i < 2 * HubConnection.MAX_QUESTIONS; i++) {
+        for (int i = 0; i < 2 * HubConnection.MAX_CONTROL_FRAMES; i++) {
             writesIn(25, true);
             send(Http2FrameTypes.PING, 0, PING);
             send(Http2FrameTypes.PING, 0, PING);
@@ -70,7 +70,7 @@ final class RestingConnectionTest {
         connection.add(1);
 
         assertThat(writesIn(3, false)).isPositive();
-        assertThat(connection.isDoubtful()).isTrue();
+        assertThat(connection.isUnresponsive()).isTrue();
     }
 
     @Test
@@ -109,7 +109,7 @@ final class RestingConnectionTest {
 
             writesIn(6, false);
 
-            assertThat(first.isDoubtful()).isTrue();
+            assertThat(first.isUnresponsive()).isTrue();
         }
     }
 
