@@ -63,7 +63,7 @@ services:
     environment:
       $memory
       SCRIMP_ACME_DIRECTORY: https://acme.test:14000/dir
-      JAVA_OPTS: -Dscrimp.ca-bundle=/pebble.crt
+      SCRIMP_ACME_CA: /pebble.crt
 END
 }
 
@@ -87,7 +87,7 @@ END
   quietly on server docker build --tag debian:bookworm-slim /srv/base
 }
 
-# type_on MACHINE COMMANDS: runs them in the reader's shell, and prints their output. The password is always 'secret'.
+# type_on MACHINE COMMANDS: runs them in the reader's shell, and prints their output.
 type_on() {
   cat >"$work/$1/root/home/admin/steps" <<END
 shopt -s expand_aliases
@@ -97,7 +97,7 @@ git() { echo 'LABEL newer=yes' >>Dockerfile; }
 ssh() { cat >~/sent; }
 $2
 END
-  on "$1" runuser --login admin --command 'bash -e -o pipefail steps < <(yes secret)' 2>&1 | tee "$work/$1/output"
+  on "$1" runuser --login admin --command 'bash -e -o pipefail steps' 2>&1 | tee "$work/$1/output"
 }
 
 # follow_compose HEADING [MACHINE]: the output is in $work/MACHINE/output.
@@ -174,7 +174,7 @@ check_compose_console() {
 
 check_compose_protection() {
   local hash name
-  follow_compose 'Add a password'
+  quietly type_on server "$(commands_of $compose_guide 'Add a password' | sed 's/^/echo secret | /')"
   hash=$(tail -n 1 "$work/server/output")
   yaml_of 'Add a password' | sed "s|anna:.*|anna:${hash//$/\$\$}|" >"$work/server/root/home/admin/blog/compose.override.yaml"
   follow_compose 'Serve a container'
@@ -191,7 +191,7 @@ check_compose_protection() {
   quietly type_on server 'scrimp ban 172.16.0.0/12 fd5c:a11b:7e3d::/64'
   via="[$public6]" quietly site_answers '0.0.0.0 200' echo.example.com
   follow_compose IPv6
-  via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8::1 200' echo.example.com
+  via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8:0:0:0:0:0:1 200' echo.example.com
   say "passwords and mounted files work; the gateway is neither private nor banned; IPv6 addresses are preserved"
 }
 
@@ -223,7 +223,7 @@ measure_outage() {
 
 replace_during_request() {
   ask_site echo.example.com --request-target /slow >"$work/slow" &
-  quietly type_on server 'docker compose up -d --force-recreate --wait'
+  quietly type_on server 'docker compose up -d --force-recreate'
   wait $!
   same "the request in flight" '203.0.113.1 200' "$(cat "$work/slow")"
 }
@@ -240,7 +240,7 @@ check_compose_second_machine() {
     | install -D -m 644 /dev/stdin "$work/home/root/home/admin/scrimp/compose.yaml"
   follow_compose Join home
   await "the container behind NAT" site_answers 'Hello 200' photos.example.com
-  quietly type_on home 'cd scrimp; docker compose up -d --force-recreate --wait'
+  quietly type_on home 'cd scrimp; docker compose up -d --force-recreate'
   await "the container after the backend was re-created" site_answers 'Hello 200' photos.example.com
   same "the machines" "home server" "$(type_on server 'scrimp members' | awk 'NR > 1 { print $1 }' | sort | xargs)"
 

@@ -60,7 +60,7 @@ EXPOSE 80 443 443/udp 8080 8443 8443/udp
 # TERM drains; give it the time ('timeouts.drain', 30 s) with --stop-timeout or stop_grace_period.
 STOPSIGNAL SIGTERM
 # The start period outlasts the wait for a missed cluster. The first success ends it.
-# Most of the cost of a check is the engine's, so checks are rare. Docker 25 and later check more often during the start.
+# Most of the cost of a check is the engine's, so checks are rare. Current versions of Docker check more often during the start.
 HEALTHCHECK --interval=90s --timeout=5s --start-period=7m --retries=2 CMD ["scrimp", "healthcheck"]
 ENTRYPOINT ["scrimp"]
 CMD ["lb"]
