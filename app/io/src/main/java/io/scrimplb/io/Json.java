@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
@@ -25,6 +26,7 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -140,14 +142,32 @@ public final class Json {
      *     It quotes the input only if it comes from a record's constructor that does so
      */
     public static <T> T read(JsonNode json, Class<T> type) {
+        return bind(json, MAPPER.readerFor(type));
+    }
+
+    /** Like {@link #read(JsonNode, Class)}, but refuses unknown fields. */
+    public static <T> T readExactly(JsonNode json, Class<T> type) {
+        return bind(json, MAPPER.readerFor(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    }
+
+    /** Like {@link #read(JsonNode, Class)}, for each element of an array. */
+    public static <T> List<T> readList(JsonNode json, Class<T> element) {
+        if (!json.isArray()) {
+            throw new IllegalArgumentException("must be a list");
+        }
+        return json.valueStream().map(value -> read(value, element)).toList();
+    }
+
+    private static <T> T bind(JsonNode json, ObjectReader reader) {
+        JavaType type = reader.getValueType();
         if (json.isNull() || json.isMissingNode() || (type.isInterface() && !json.isObject())) {
             throw new IllegalArgumentException("must be an object");
         }
         try {
-            return MAPPER.treeToValue(json, type);
+            return reader.readValue(json);
         } catch (InvalidDefinitionException e) {
             throw new IllegalStateException("cannot bind " + type, e);
-        } catch (JsonProcessingException e) {
+        } catch (IOException e) {
             throw new IllegalArgumentException(JsonErrorText.mismatch(e));
         }
     }

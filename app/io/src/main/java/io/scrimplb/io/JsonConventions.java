@@ -51,13 +51,16 @@ final class JsonConventions extends JacksonAnnotationIntrospector {
                 : Arrays.stream(components).map(RecordComponent::getName).toArray(String[]::new);
     }
 
-    /** Jackson applies the rule for null to missing fields as well. The elements of a collection are never null. */
+    /** Jackson applies the rule for null to missing fields as well. Only a list of optionals may contain null. */
     @Override
     public JsonSetter.Value findSetterInfo(Annotated member) {
-        return member instanceof AnnotatedParameter parameter
-                        && parameter.getDeclaringClass().isRecord()
-                ? JsonSetter.Value.construct(whenMissing(parameter), Nulls.FAIL)
-                : super.findSetterInfo(member);
+        if (!(member instanceof AnnotatedParameter parameter)
+                || !parameter.getDeclaringClass().isRecord()) {
+            return super.findSetterInfo(member);
+        }
+        JavaType element = parameter.getType().getContentType();
+        return JsonSetter.Value.construct(
+                whenMissing(parameter), element != null && element.isReferenceType() ? Nulls.SET : Nulls.FAIL);
     }
 
     private Nulls whenMissing(AnnotatedParameter parameter) {

@@ -6,14 +6,17 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.exc.InvalidNullException;
 import com.fasterxml.jackson.databind.exc.InvalidTypeIdException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the errors of Jackson into one-line messages for end users. */
@@ -88,7 +91,15 @@ public final class JsonErrorText {
     }
 
     /** Describes why a value does not fit its type, as in {@code entries[2].name: must be a string}. */
-    static String mismatch(JsonProcessingException fault) {
+    static String mismatch(IOException fault) {
+        if (fault instanceof UnrecognizedPropertyException unknown) {
+            String name = unknown.getPropertyName();
+            return "has an unknown field" + (name.matches("[\\w-]{1,40}") ? " '" + name + "'" : "") + "; use only "
+                    + unknown.getKnownPropertyIds().stream()
+                            .map(Object::toString)
+                            .sorted()
+                            .collect(Collectors.joining(", "));
+        }
         StringBuilder path = new StringBuilder();
         if (fault instanceof JsonMappingException mapping) {
             mapping.getPath().forEach(step -> path.append(step(step)));

@@ -238,4 +238,13 @@ class JsonTest {
         assertThatThrownBy(() -> Json.parse("[".repeat(101) + "]".repeat(101)))
                 .isInstanceOf(JsonProcessingException.class);
     }
+
+    @Test
+    void unknownFieldsCanBeRefused() {
+        assertThatThrownBy(() -> Json.readExactly(Json.object().put("cuont", 1), Counter.class))
+                .hasMessage("has an unknown field 'cuont'; use only count, name");
+        assertThatThrownBy(() -> Json.readExactly(
+                        Json.object().put("name", "a").put("count", 1).putNull("\n"), Counter.class))
+                .hasMessage("has an unknown field; use only count, name");
+    }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.seed.s3;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.UpperCamelCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import io.scrimplb.io.Json;
 import io.scrimplb.seed.SeedException;
-import java.io.IOException;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.Optional;
@@ -16,7 +16,9 @@ import java.util.Optional;
  */
 record AwsCredentials(
         String accessKey, String secretKey, Optional<String> sessionToken, Optional<Instant> expires, String from) {
-    private static final ObjectMapper JSON = new ObjectMapper();
+    @Json.EmptyIfMissing
+    @JsonNaming(UpperCamelCaseStrategy.class)
+    private record Response(String accessKeyId, String secretAccessKey, String token, String expiration) {}
 
     /** Creates credentials that do not expire. */
     static AwsCredentials lasting(String accessKey, String secretKey, Optional<String> sessionToken, String from) {
@@ -26,21 +28,19 @@ record AwsCredentials(
     /** Reads the JSON in which AWS hands out the credentials of containers and instances. */
     static AwsCredentials parse(byte[] json, String from) throws SeedException {
         try {
-            JsonNode node = JSON.readTree(json);
-            String access = node.path("AccessKeyId").asText();
-            String secret = node.path("SecretAccessKey").asText();
-            String token = node.path("Token").asText();
-            String expiration = node.path("Expiration").asText();
-            if (access.isEmpty() || secret.isEmpty()) {
+            Response response = Json.read(json, Response.class);
+            if (response.accessKeyId().isEmpty() || response.secretAccessKey().isEmpty()) {
                 throw new SeedException(from + ": the response has no credentials");
             }
             return new AwsCredentials(
-                    access,
-                    secret,
-                    Optional.of(token).filter(text -> !text.isEmpty()),
-                    expiration.isEmpty() ? Optional.empty() : Optional.of(Instant.parse(expiration)),
+                    response.accessKeyId(),
+                    response.secretAccessKey(),
+                    Optional.of(response.token()).filter(text -> !text.isEmpty()),
+                    Optional.of(response.expiration())
+                            .filter(text -> !text.isEmpty())
+                            .map(Instant::parse),
                     from);
-        } catch (IOException | DateTimeException e) {
+        } catch (IllegalArgumentException | DateTimeException e) {
             // The parser's message is left out because it may quote the secret.
             throw new SeedException(from + ": the response is not a credentials document");
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.admin;
 
+import io.scrimplb.io.Json;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -49,5 +51,20 @@ public record AdminRequest(
     /** Returns whether the client only wants a change to be validated. Any value of {@code dry-run} but {@code false} means yes. */
     public boolean isDryRun() {
         return !parameter("dry-run").orElse("false").equals("false");
+    }
+
+    /**
+     * Reads the body as a record. An empty body counts as an empty object.
+     *
+     * @throws RequestRefusedException with status 400 if the body does not fit the record or has other fields
+     */
+    public <T extends Record> T json(Class<T> type) throws RequestRefusedException {
+        try {
+            return Json.readExactly(body().length == 0 ? Json.object() : Json.parse(body()), type);
+        } catch (IOException e) {
+            throw new RequestRefusedException(400, "the body is not JSON");
+        } catch (IllegalArgumentException e) {
+            throw new RequestRefusedException(400, "invalid body: " + e.getMessage());
+        }
     }
 }

@@ -1,17 +1,15 @@
 package io.scrimplb.app.core.admin;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * The payload of an admin API token, signed and verified by {@link ApiTokenKey}.
@@ -58,21 +56,18 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
      * {"name":"alice","role":"announcer","expires":1797600000,"domains":"*.example.com","ports":"443"}}.
      */
     byte[] toJson() {
-        ObjectNode json = Json.object();
-        json.put("name", name).put("role", access.role()).put("expires", expires.getEpochSecond());
-        put(json, "domains", claims.domains());
-        put(json, "ports", claims.ports());
-        put(json, "addresses", claims.addresses());
-        if (isOfSession()) {
-            json.put("session", session);
-        }
-        return json.toString().getBytes(StandardCharsets.UTF_8);
+        return Json.bytes(new Payload(
+                name,
+                access.role(),
+                expires.getEpochSecond(),
+                joined(claims.domains()),
+                joined(claims.ports()),
+                joined(claims.addresses()),
+                session));
     }
 
-    private static void put(ObjectNode json, String field, Collection<?> limits) {
-        if (!limits.isEmpty()) {
-            json.put(field, limits.stream().map(Object::toString).collect(Collectors.joining(",")));
-        }
+    private static Optional<String> joined(Collection<?> limits) {
+        return limits.stream().map(Object::toString).reduce((first, next) -> first + "," + next);
     }
 
     /**
@@ -82,31 +77,28 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
      * @throws IOException if the input is invalid or has an unknown field
      */
     static ApiToken fromJson(byte[] bytes) throws IOException {
-        JsonNode json = Json.parse(bytes);
-        List<String> known = List.of("name", "role", "expires", "domains", "ports", "addresses", "session");
-        for (String field : (Iterable<String>) json::fieldNames) {
-            if (!known.contains(field)) {
-                throw new IOException("unknown field " + field);
-            }
-        }
         try {
+            Payload json = Json.readExactly(Json.parse(bytes), Payload.class);
             return new ApiToken(
-                    json.path("name").asText(),
-                    Access.ofRole(json.path("role").asText()).orElseThrow(() -> new IOException("unknown role")),
+                    json.name(),
+                    Access.ofRole(json.role()).orElseThrow(() -> new IOException("unknown role")),
                     new Claims(
-                            json.has("domains")
-                                    ? TokenFlags.domains(json.get("domains").asText())
-                                    : List.of(),
-                            json.has("ports")
-                                    ? TokenFlags.ports(json.get("ports").asText())
-                                    : List.of(),
-                            json.has("addresses")
-                                    ? TokenFlags.addresses(json.get("addresses").asText())
-                                    : List.of()),
-                    Instant.ofEpochSecond(json.path("expires").asLong()),
-                    json.path("session").asText());
+                            json.domains().map(TokenFlags::domains).orElse(List.of()),
+                            json.ports().map(TokenFlags::ports).orElse(List.of()),
+                            json.addresses().map(TokenFlags::addresses).orElse(List.of())),
+                    Instant.ofEpochSecond(json.expires()),
+                    json.session());
         } catch (IllegalArgumentException bad) {
             throw new IOException(bad.getMessage(), bad);
         }
     }
+
+    private record Payload(
+            String name,
+            String role,
+            long expires,
+            Optional<String> domains,
+            Optional<String> ports,
+            Optional<String> addresses,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String session) {}
 }

@@ -56,6 +56,11 @@ public final class Reply implements HandlerResult {
         return json(status, (Json.text(body) + "\n").getBytes(StandardCharsets.UTF_8));
     }
 
+    /** Creates a JSON response with status 200 whose only field is {@code message}. */
+    public static Reply message(String text) {
+        return jsonLine(200, Map.of("message", text));
+    }
+
     /**
      * Creates a plain text response.
      *

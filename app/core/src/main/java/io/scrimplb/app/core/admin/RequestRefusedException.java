@@ -30,7 +30,7 @@ public final class RequestRefusedException extends IOException {
         return this;
     }
 
-    Reply reply() {
+    public Reply reply() {
         return reply;
     }
 }

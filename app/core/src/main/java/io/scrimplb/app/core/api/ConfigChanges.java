@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminRequest;
@@ -21,6 +20,8 @@ import java.util.Optional;
 
 /** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
 final class ConfigChanges {
+    private record Preview(String message, List<JsonDiff> changes) {}
+
     private final ConfigStore store;
     private final ConfigurationRules rules;
 
@@ -102,15 +103,13 @@ final class ConfigChanges {
             }
             return dryRun(before, candidate, key);
         }
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
         SaveResult saved = store.save(edit);
         if (request.parameter("wait").filter("true"::equals).isPresent() && !rules.awaitInForce()) {
             return Reply.text(
                     504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");
         }
-        json.put("message", saved.replication().message());
-        RevisionJson.write(saved.revision(), json);
-        return ReplicatedReply.of(saved.replication(), json).with("ETag", RevisionJson.tag(saved.revision()));
+        return ReplicatedReply.of(saved.replication(), RevisionJson.of(saved.revision()))
+                .with("ETag", RevisionJson.tag(saved.revision()));
     }
 
     private static Revision candidate(Edit edit, Configuration before) {
@@ -122,10 +121,8 @@ final class ConfigChanges {
     }
 
     private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key) {
-        ObjectNode json = JsonNodeFactory.instance.objectNode().put("message", "valid; nothing was changed");
-        ArrayNode changes = json.putArray("changes");
-        JsonDiff.write(content(before, key), content(candidate, key), changes);
-        return Reply.jsonLine(200, json);
+        List<JsonDiff> changes = JsonDiff.between(content(before, key), content(candidate, key));
+        return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes));
     }
 
     private static ObjectNode content(Configuration configuration, DocumentKey key) {

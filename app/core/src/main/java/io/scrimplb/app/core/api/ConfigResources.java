@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
@@ -17,12 +17,14 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.io.Json;
+import io.scrimplb.io.KebabCase;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code /api/v1/config}, which exposes the documents of the shared configuration with their revisions. Thread-safe.
@@ -47,6 +49,22 @@ public final class ConfigResources {
      *     are still draining
      */
     public record LoadBalancers(List<String> present, List<String> away, List<String> unreachable) {}
+
+    private record Listing(List<Listed> documents, Store store, LoadBalancers loadBalancers, List<String> problems) {}
+
+    private record Listed(String document, @JsonUnwrapped RevisionJson current) {}
+
+    private record Store(
+            String type, @Nullable String way, @Nullable Long serial) {}
+
+    private record HistoryEntry(@JsonUnwrapped RevisionJson metadata, String state) {}
+
+    private record Comparison(
+            @JsonUnwrapped RevisionJson metadata,
+            String state,
+            Optional<ObjectNode> content,
+            Optional<String> comparedWith,
+            List<JsonDiff> changes) {}
 
     private final ConfigStore store;
     private final Roster roster;
@@ -112,23 +130,19 @@ public final class ConfigResources {
 
     private Reply list(AdminRequest request) {
         Optional<String> kind = request.parameter("kind");
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        ArrayNode documents = json.putArray("documents");
+        List<Listed> documents = new ArrayList<>();
         store.current().documents().forEach((key, document) -> {
             if (document.content().isPresent() && kind.map(key.kind()::equals).orElse(true)) {
-                ObjectNode one = documents.addObject().put("document", key.toString());
-                RevisionJson.write(document.current(), one);
+                documents.add(new Listed(key.toString(), RevisionJson.of(document.current())));
             }
         });
         StoreStatus status = store.status();
-        ObjectNode kept =
-                json.putObject("store").put("type", status.following().isPresent() ? "postgresql" : "embedded");
-        status.following()
-                .ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT))
-                        .put("serial", following.serial()));
-        json.set("load-balancers", Json.tree(new LoadBalancers(roster.present(), roster.away(), roster.unaccounted())));
-        status.problems().stream().map(Problem::details).forEach(json.putArray("problems")::add);
-        return Reply.jsonLine(200, json);
+        Store kept = status.following()
+                .map(following -> new Store("postgresql", KebabCase.of(following.way()), following.serial()))
+                .orElse(new Store("embedded", null, null));
+        var loadBalancers = new LoadBalancers(roster.present(), roster.away(), roster.unaccounted());
+        List<String> problems = status.problems().stream().map(Problem::details).toList();
+        return Reply.jsonLine(200, new Listing(documents, kept, loadBalancers, problems));
     }
 
     private Reply read(AdminRequest request, DocumentKey key) {
@@ -149,15 +163,11 @@ public final class ConfigResources {
         if (history.isEmpty()) {
             throw new NoSuchElementException(missing(key));
         }
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        ArrayNode revisions = json.putArray("revisions");
         Document document = document(key);
-        for (Revision revision : history) {
-            ObjectNode one = revisions.addObject();
-            RevisionJson.write(revision, one);
-            one.put("state", RevisionJson.state(revision, document));
-        }
-        return Reply.jsonLine(200, json);
+        List<HistoryEntry> revisions = history.stream()
+                .map(revision -> new HistoryEntry(RevisionJson.of(revision), RevisionJson.state(revision, document)))
+                .toList();
+        return Reply.jsonLine(200, Map.of("revisions", revisions));
     }
 
     private Document document(DocumentKey key) {
@@ -178,16 +188,13 @@ public final class ConfigResources {
                 .or(() -> revision.parents().stream().findFirst())
                 .filter(id -> request.parameter("compare").isPresent()
                         || known(key, id).isPresent());
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        RevisionJson.write(revision, json);
-        json.put("state", RevisionJson.state(revision, document(key)));
-        revision.content().ifPresent(content -> json.set("content", DocumentContent.read(content)));
+        String state = RevisionJson.state(revision, document(key));
         ObjectNode before = other.isPresent()
                 ? RevisionJson.content(find(key, other.get()))
                 : JsonNodeFactory.instance.objectNode();
-        other.ifPresent(id -> json.put("compared-with", id));
-        JsonDiff.write(before, RevisionJson.content(revision), json.putArray("changes"));
-        return Reply.jsonLine(200, json);
+        List<JsonDiff> changes = JsonDiff.between(before, RevisionJson.content(revision));
+        Optional<ObjectNode> content = revision.content().map(DocumentContent::read);
+        return Reply.jsonLine(200, new Comparison(RevisionJson.of(revision), state, content, other, changes));
     }
 
     private Optional<Revision> known(DocumentKey key, String id) {

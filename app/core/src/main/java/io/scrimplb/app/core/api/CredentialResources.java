@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.Caller;
+import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.TlsConfig;
@@ -15,7 +14,6 @@ import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.IssuedCredential;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
@@ -31,13 +29,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -52,8 +48,24 @@ public final class CredentialResources {
 
     private static final int WAIT_SECONDS = 10;
     private static final String DEFAULT_TTL = "1h";
-    private static final Set<String> INVITATION_FIELDS =
-            Set.of("name", "role", "domains", "ports", "addresses", "ttl", "hosts");
+
+    /** A request for an invitation. Each value has the syntax of the corresponding flag of {@code scrimp invite}. */
+    private record InvitationRequest(
+            Optional<String> name,
+            Optional<String> role,
+            Optional<String> domains,
+            Optional<String> ports,
+            Optional<String> addresses,
+            Optional<String> ttl,
+            Optional<String> hosts) {}
+
+    /** A request to list a token that {@code scrimp token create} has signed. */
+    @Json.EmptyIfMissing
+    public record Registration(String token, String name) {}
+
+    /** A request to revoke the credential with this name or id. */
+    @Json.EmptyIfMissing
+    public record Revocation(String name) {}
 
     /** The response to {@code GET /api/v1/tokens}. */
     public record Tokens(List<Token> tokens) {}
@@ -104,21 +116,20 @@ public final class CredentialResources {
                 resources.post(TOKENS, resources::register),
                 resources.post(INVITATIONS, resources::invite),
                 resources.post("/api/v1/revocations", resources::revoke),
-                resources.post("/api/v1/secret/rotate", (caller, body) -> resources.rotate()));
+                resources.post("/api/v1/secret/rotate", request -> resources.rotate()));
     }
 
     @FunctionalInterface
     private interface Change {
-        CompletableFuture<Reply> make(Caller caller, JsonNode body) throws SecretException;
+        CompletableFuture<Reply> make(AdminRequest request) throws RequestRefusedException, SecretException;
     }
 
     private Resource post(String path, Change change) {
         return new Resource("POST", path, Access.OPERATE, request -> {
             try {
-                JsonNode body = request.body().length == 0 ? Json.object() : Json.parse(request.body());
-                return change.make(request.caller(), body).get(WAIT_SECONDS, TimeUnit.SECONDS);
-            } catch (JsonProcessingException e) {
-                return Reply.text(400, "the body is not JSON");
+
+                return change.make(request).get(WAIT_SECONDS, TimeUnit.SECONDS);
+
             } catch (IllegalArgumentException | SecretException e) {
                 return Reply.text(400, String.valueOf(e.getMessage()));
             } catch (ExecutionException e) {
@@ -173,35 +184,28 @@ public final class CredentialResources {
      * Creates an invitation for a new machine. Callers that have only an API token are refused. They could redeem the
      * invitation themselves to obtain the cluster secret, and so keep access after their token expires.
      */
-    private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
-        if (!caller.ownsProcess()) {
+    private CompletableFuture<Reply> invite(AdminRequest request) throws RequestRefusedException {
+        if (!request.caller().ownsProcess()) {
             return CompletableFuture.completedFuture(Reply.text(
                     403,
                     "creating an invitation requires the admin-token or the link from 'scrimp"
                             + " console'; alternatively, run 'scrimp invite' on a load balancer"));
         }
-        body.fieldNames().forEachRemaining(field -> {
-            if (!INVITATION_FIELDS.contains(field) || !body.get(field).isTextual()) {
-                throw new IllegalArgumentException(
-                        QuotedText.quote(field) + " is not an invitation field, or its value is not a string");
-            }
-        });
-        Function<String, Optional<String>> text =
-                field -> Optional.ofNullable(body.get(field)).map(JsonNode::asText);
-        Role role = TokenFlags.memberRole(text.apply("role").orElse(IssuedCredential.BACKEND));
+        InvitationRequest body = request.json(InvitationRequest.class);
+        Role role = TokenFlags.memberRole(body.role().orElse(IssuedCredential.BACKEND));
         if (role == Role.LOAD_BALANCER
-                && Stream.of("domains", "ports", "addresses").anyMatch(body::has)) {
+                && Stream.of(body.domains(), body.ports(), body.addresses()).anyMatch(Optional::isPresent)) {
             throw new IllegalArgumentException(
                     "domains, ports and addresses can be restricted only for a backend, not for a load" + " balancer");
         }
-        Duration ttl = TokenFlags.ttl(text.apply("ttl").orElse(DEFAULT_TTL));
+        Duration ttl = TokenFlags.ttl(body.ttl().orElse(DEFAULT_TTL));
         Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
         return access.invite(
-                        text.apply("name").orElse(""),
+                        body.name().orElse(""),
                         role,
-                        TokenFlags.claims(text.apply("domains"), text.apply("ports"), text.apply("addresses")),
+                        TokenFlags.claims(body.domains(), body.ports(), body.addresses()),
                         ttl,
-                        hosts(role, text.apply("hosts")))
+hosts(role, body.hosts()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
                     String arguments = IssuedCredential.label(role) + " --join " + invitation;
@@ -290,22 +294,23 @@ public final class CredentialResources {
     }
 
     /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */
-    private CompletableFuture<Reply> register(Caller caller, JsonNode body) throws SecretException {
-        String text = body.path("token").asText();
+    private CompletableFuture<Reply> register(AdminRequest request) throws RequestRefusedException, SecretException {
+        Registration body = request.json(Registration.class);
+        String text = body.token();
         CompletableFuture<Optional<Replication>> listed;
         if (text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             listed = access.register(access.verify(text)
                     .orElseThrow(() -> new IllegalArgumentException("the token does not belong to this cluster")));
         } else {
-            listed = access.register(JoinToken.parse(text), body.path("name").asText());
+            listed = access.register(JoinToken.parse(text), body.name());
         }
         return listed.thenApply(replication -> replication
                 .map(stored -> ReplicatedReply.of(stored, Json.object()))
-                .orElseGet(() -> Reply.jsonLine(200, Json.object().put("message", "the token is already listed"))));
+                .orElseGet(() -> Reply.message("the token is already listed")));
     }
 
-    private CompletableFuture<Reply> revoke(Caller caller, JsonNode body) {
-        String name = body.path("name").asText();
+    private CompletableFuture<Reply> revoke(AdminRequest request) throws RequestRefusedException {
+        String name = request.json(Revocation.class).name();
         if (name.isEmpty()) {
             throw new IllegalArgumentException("specify what to revoke, as in {\"name\": \"web1\"}");
         }

@@ -1,28 +1,28 @@
 package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the differences between two JSON objects as a list of entries such as {@code
- * {"path":"/weight","from":1,"to":2}}.
+ * A difference between two JSON objects, such as {@code {"path":"/weight","from":1,"to":2}}.
+ *
+ * @param path a JSON pointer (RFC 6901)
+ * @param from null for an added field
+ * @param to null for a removed field
  */
-final class JsonDiff {
-    private JsonDiff() {}
-
-    /**
-     * Compares two objects. Paths are JSON pointers (RFC 6901). A changed array is reported as a whole.
-     *
-     * @param changes receives the differences; {@code from} is omitted for an added field and {@code to} for a removed
-     *     field
-     */
-    static void write(ObjectNode before, ObjectNode after, ArrayNode changes) {
-        write("", before, after, changes);
+record JsonDiff(
+        String path, @Nullable JsonNode from, @Nullable JsonNode to) {
+    /** Compares two objects. A changed array is reported as a whole. */
+    static List<JsonDiff> between(ObjectNode before, ObjectNode after) {
+        return between("", before, after);
     }
 
-    private static void write(String path, ObjectNode before, ObjectNode after, ArrayNode changes) {
+    private static List<JsonDiff> between(String path, ObjectNode before, ObjectNode after) {
+        List<JsonDiff> changes = new ArrayList<>();
         TreeSet<String> names = new TreeSet<>();
         before.fieldNames().forEachRemaining(names::add);
         after.fieldNames().forEachRemaining(names::add);
@@ -31,16 +31,11 @@ final class JsonDiff {
             JsonNode from = before.get(name);
             JsonNode to = after.get(name);
             if (from instanceof ObjectNode old && to instanceof ObjectNode now) {
-                write(place, old, now, changes);
+                changes.addAll(between(place, old, now));
             } else if (from == null || !from.equals(to)) {
-                ObjectNode change = changes.addObject().put("path", place);
-                if (from != null) {
-                    change.set("from", from);
-                }
-                if (to != null) {
-                    change.set("to", to);
-                }
+                changes.add(new JsonDiff(place, from, to));
             }
         }
+        return changes;
     }
 }

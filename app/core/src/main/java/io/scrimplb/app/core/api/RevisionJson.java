@@ -5,19 +5,18 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.Revision;
+import java.time.Instant;
 
-/** Converts revisions to JSON for the admin API. */
-final class RevisionJson {
-    private RevisionJson() {}
-
-    /** Writes the metadata of a revision, without its content. */
-    static void write(Revision revision, ObjectNode json) {
-        json.put("revision", revision.id());
-        json.put("number", revision.number());
-        json.put("author", revision.author());
-        json.put("time", revision.time().toString());
-        json.put("comment", revision.comment());
-        json.put("deleted", revision.content().isEmpty());
+/** The metadata of a revision in the admin API. */
+record RevisionJson(String revision, long number, String author, Instant time, String comment, boolean deleted) {
+    static RevisionJson of(Revision revision) {
+        return new RevisionJson(
+                revision.id(),
+                revision.number(),
+                revision.author(),
+                revision.time(),
+                revision.comment(),
+                revision.content().isEmpty());
     }
 
     static String state(Revision revision, Document document) {

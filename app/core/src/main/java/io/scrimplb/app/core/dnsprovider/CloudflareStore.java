@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.List;
 
@@ -8,6 +9,17 @@ import java.util.List;
 record CloudflareStore(JsonApi api) implements RecordListStore {
     /** The TTL value that means "automatic". Cloudflare requires it for proxied records. */
     private static final long AUTOMATIC = 1;
+
+    private record Zone(String id, String name) {}
+
+    @Json.EmptyIfMissing
+    private record DnsRecord(
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String id,
+            String type,
+            String name,
+            String content,
+            long ttl,
+            boolean proxied) {}
 
     @Override
     public long minTtlSeconds() {
@@ -17,44 +29,32 @@ record CloudflareStore(JsonApi api) implements RecordListStore {
     @Override
     public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
         String records = "/zones/" + zoneId(zone) + "/dns_records";
-        List<JsonNode> all = named(records + "?name=" + name + "&per_page=200", name);
+        List<DnsRecord> all = api.list(records + "?name=" + name + "&per_page=200", "result", DnsRecord.class).stream()
+                .filter(record -> record.name().equalsIgnoreCase(name))
+                .toList();
         boolean text = type.equals("TXT");
         // If an existing record uses Cloudflare's proxy, new records must use it too. An unproxied record would reveal
         // a load balancer's real address.
-        boolean proxied =
-                !text && all.stream().anyMatch(record -> record.path("proxied").asBoolean());
+        boolean proxied = !text && all.stream().anyMatch(DnsRecord::proxied);
         List<Entry> entries = all.stream()
-                .filter(record -> record.path("type").asText().equals(type))
-                .map(record -> new Entry(
-                        record.path("id").asText(),
-                        record.path("content").asText(),
-                        proxied || record.path("ttl").asLong() == ttlSeconds))
+                .filter(record -> record.type().equals(type))
+                .map(record -> new Entry(record.id(), record.content(), proxied || record.ttl() == ttlSeconds))
                 .toList();
         return new Listing(
                 records,
                 entries,
                 "PATCH",
-                value -> api.object()
-                        .put("type", type)
-                        .put("name", name)
-                        .put("content", text ? '"' + value + '"' : value)
-                        .put("ttl", proxied ? AUTOMATIC : ttlSeconds)
-                        .put("proxied", proxied));
+                value -> new DnsRecord(
+                        "", type, name, text ? '"' + value + '"' : value, proxied ? AUTOMATIC : ttlSeconds, proxied));
     }
 
     private String zoneId(String zone) throws IOException {
-        List<JsonNode> zones = named("/zones?name=" + zone, zone);
-        if (zones.isEmpty()) {
-            throw new IOException("the Cloudflare token has no access to the zone " + zone
-                    + "; give the token the permissions Zone Read and DNS Edit for that zone");
+        for (Zone found : api.list("/zones?name=" + zone, "result", Zone.class)) {
+            if (found.name().equalsIgnoreCase(zone)) {
+                return found.id();
+            }
         }
-        return zones.get(0).path("id").asText();
-    }
-
-    private List<JsonNode> named(String path, String name) throws IOException {
-        return api.list(path, "result")
-                .valueStream()
-                .filter(each -> each.path("name").asText().equalsIgnoreCase(name))
-                .toList();
+        throw new IOException("the Cloudflare token has no access to the zone " + zone
+                + "; give the token the permissions Zone Read and DNS Edit for that zone");
     }
 }

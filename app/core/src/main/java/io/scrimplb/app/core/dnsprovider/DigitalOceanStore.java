@@ -1,5 +1,7 @@
 package io.scrimplb.app.core.dnsprovider;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.List;
 
@@ -8,6 +10,10 @@ import java.util.List;
  * github.com/digitalocean/openapi.
  */
 record DigitalOceanStore(JsonApi api) implements RecordListStore {
+    @Json.EmptyIfMissing
+    private record DomainRecord(
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long id, String type, String name, String data, long ttl) {}
+
     @Override
     public long minTtlSeconds() {
         return 30;
@@ -19,23 +25,16 @@ record DigitalOceanStore(JsonApi api) implements RecordListStore {
         // DigitalOcean expects the full name (www.example.com) in the query, but returns names relative to the zone
         // (www).
         String relative = RecordStore.relativeName(name, zone);
-        List<Entry> entries = api.list(records + "?type=" + type + "&name=" + name + "&per_page=200", "domain_records")
-                .valueStream()
-                .filter(record -> record.path("name").asText().equals(relative)
-                        && record.path("type").asText().equals(type))
-                .map(record -> new Entry(
-                        Long.toString(record.path("id").asLong()),
-                        record.path("data").asText(),
-                        record.path("ttl").asLong() == ttlSeconds))
+        List<Entry> entries = api
+                .list(
+                        records + "?type=" + type + "&name=" + name + "&per_page=200",
+                        "domain_records",
+                        DomainRecord.class)
+                .stream()
+                .filter(record ->
+                        record.name().equals(relative) && record.type().equals(type))
+                .map(record -> new Entry(Long.toString(record.id()), record.data(), record.ttl() == ttlSeconds))
                 .toList();
-        return new Listing(
-                records,
-                entries,
-                "PUT",
-                value -> api.object()
-                        .put("type", type)
-                        .put("name", relative)
-                        .put("data", value)
-                        .put("ttl", ttlSeconds));
+        return new Listing(records, entries, "PUT", value -> new DomainRecord(0, type, relative, value, ttlSeconds));
     }
 }

@@ -1,9 +1,9 @@
 package io.scrimplb.app.core.dnsprovider;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +16,19 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int MAX_POLLS = 60;
 
+    private record Value(String value) {}
+
+    /** An RRSet, or the part of one that a request changes. Empty fields are not sent. */
+    private record RrSet(
+            @Nullable String name,
+            @Nullable String type,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long ttl,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<Value> records) {
+        RrSet(long ttl, List<Value> records) {
+            this(null, null, ttl, records);
+        }
+    }
+
     @Override
     public long minTtlSeconds() {
         return 60;
@@ -26,39 +39,33 @@ record HetznerStore(JsonApi api) implements ProviderStore {
         String relative = RecordStore.relativeName(wanted.name(), wanted.zone());
         String all = "/zones/" + wanted.zone() + "/rrsets";
         String one = all + "/" + relative + "/" + wanted.type();
-        JsonNode present = find(wanted.zone(), wanted.name(), wanted.type());
+        List<Value> values = wanted.addresses().stream()
+                .map(address -> new Value(address.getHostAddress()))
+                .toList();
+        RrSet present = find(wanted.zone(), wanted.name(), wanted.type());
         if (wanted.addresses().isEmpty()) {
-            if (!present.isMissingNode()) {
+            if (present != null) {
                 act("DELETE", one, null);
             }
-        } else if (present.isMissingNode()) {
-            act(
-                    "POST",
-                    all,
-                    records(wanted)
-                            .put("name", relative)
-                            .put("type", wanted.type())
-                            .put("ttl", wanted.ttlSeconds()));
+        } else if (present == null) {
+            act("POST", all, new RrSet(relative, wanted.type(), wanted.ttlSeconds(), values));
         } else {
-            if (!same(present.path("records"), wanted)) {
-                act("POST", one + "/actions/set_records", records(wanted));
+            if (!same(present.records(), wanted)) {
+                act("POST", one + "/actions/set_records", new RrSet(0, values));
             }
-            if (present.path("ttl").asLong() != wanted.ttlSeconds()) {
-                act("POST", one + "/actions/change_ttl", api.object().put("ttl", wanted.ttlSeconds()));
+            if (present.ttl() != wanted.ttlSeconds()) {
+                act("POST", one + "/actions/change_ttl", new RrSet(wanted.ttlSeconds(), List.of()));
             }
         }
     }
 
     @Override
     public void add(TxtRecord record) throws IOException {
-        JsonNode present = find(record.zone(), record.name(), "TXT");
+        RrSet present = find(record.zone(), record.name(), "TXT");
         if (!contains(present, record)) {
             // Send a TTL only for a new record set. Hetzner rejects a TTL that differs from the existing set's.
-            ObjectNode body = records(record);
-            act(
-                    "POST",
-                    actions(record) + "add_records",
-                    present.isMissingNode() ? body.put("ttl", minTtlSeconds()) : body);
+            long ttl = present == null ? minTtlSeconds() : 0;
+            act("POST", actions(record) + "add_records", new RrSet(ttl, List.of(new Value(record.quoted()))));
         }
     }
 
@@ -66,16 +73,14 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     public void remove(TxtRecord record) throws IOException {
         if (contains(find(record.zone(), record.name(), "TXT"), record)) {
             // If this is the last record, Hetzner also deletes the empty record set.
-            act("POST", actions(record) + "remove_records", records(record));
+            act("POST", actions(record) + "remove_records", new RrSet(0, List.of(new Value(record.quoted()))));
         }
     }
 
-    /** Returns the RRSet, or a missing node if it does not exist. */
-    private JsonNode find(String zone, String name, String type) throws IOException {
-        return api.list(
-                        "/zones/" + zone + "/rrsets?name=" + RecordStore.relativeName(name, zone) + "&type=" + type,
-                        "rrsets")
-                .path(0);
+    /** Returns the RRSet, or null if it does not exist. */
+    private @Nullable RrSet find(String zone, String name, String type) throws IOException {
+        String path = "/zones/" + zone + "/rrsets?name=" + RecordStore.relativeName(name, zone) + "&type=" + type;
+        return api.list(path, "rrsets", RrSet.class).stream().findFirst().orElse(null);
     }
 
     private static String actions(TxtRecord record) {
@@ -83,30 +88,18 @@ record HetznerStore(JsonApi api) implements ProviderStore {
                 + "/TXT/actions/";
     }
 
-    private static boolean contains(JsonNode set, TxtRecord record) {
-        return set.path("records").findValuesAsText("value").stream().anyMatch(record::hasValue);
+    private static boolean contains(@Nullable RrSet set, TxtRecord record) {
+        return set != null && set.records().stream().map(Value::value).anyMatch(record::hasValue);
     }
 
-    private ObjectNode records(TxtRecord record) {
-        ObjectNode body = api.object();
-        body.putArray("records").addObject().put("value", record.quoted());
-        return body;
-    }
-
-    private static boolean same(JsonNode records, RecordSet wanted) {
+    private static boolean same(List<Value> records, RecordSet wanted) {
         return records.size() == wanted.addresses().size()
-                && records.findValuesAsText("value").stream()
+                && records.stream()
+                        .map(Value::value)
                         .allMatch(value -> wanted.find(value).isPresent());
     }
 
-    private ObjectNode records(RecordSet set) {
-        ObjectNode body = api.object();
-        ArrayNode records = body.putArray("records");
-        set.addresses().forEach(address -> records.addObject().put("value", address.getHostAddress()));
-        return body;
-    }
-
-    private void act(String method, String path, @Nullable JsonNode body) throws IOException {
+    private void act(String method, String path, @Nullable RrSet body) throws IOException {
         JsonNode action = api.send(method, path, body).path("action");
         for (int i = 0; i < MAX_POLLS && action.path("status").asText().equals("running"); i++) {
             LockSupport.parkNanos(POLL_NANOS);

@@ -3,12 +3,12 @@ package io.scrimplb.app.core.dnsprovider;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,18 +48,15 @@ public final class JsonApi {
         this.token = token;
     }
 
-    ObjectNode object() {
-        return Json.object();
-    }
-
     /**
      * Sends a request.
      *
      * @param path the path to append to the base URL; empty to use the base URL unchanged
+     * @param body a record or a map
      * @return the parsed response, or a missing node if it is empty
      * @throws IOException unless the status is 2xx
      */
-    public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
+    public JsonNode send(String method, String path, @Nullable Object body) throws IOException {
         URI target = path.isEmpty() ? base : URI.create(base.toString().replaceAll("/+$", "") + path);
         HttpRequest.Builder request = HttpRequest.newBuilder(target);
         if (!token.isEmpty()) {
@@ -102,12 +99,22 @@ public final class JsonApi {
      * Sends a GET request and returns the array under {@code key}. A response without that array is an error rather
      * than an empty list.
      */
-    public JsonNode list(String path, String key) throws IOException {
-        JsonNode list = send("GET", path, null).path(key);
+    public <T> List<T> list(String path, String key, Class<T> element) throws IOException {
+        return listIn(send("GET", path, null), path, key, element);
+    }
+
+    /** Like {@link #list}, for a response that has already arrived. */
+    public static <T> List<T> listIn(JsonNode response, String path, String key, Class<T> element) throws IOException {
+        JsonNode list = response.path(key);
         if (!list.isArray()) {
             throw new IOException(
                     "the response to GET " + path + " has no list '" + key + "'; check the 'url' setting");
         }
-        return list;
+        try {
+            return Json.readList(list, element);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("the response to GET " + path + " has an invalid entry (" + e.getMessage()
+                    + "); check the 'url' setting");
+        }
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -22,7 +21,7 @@ interface RecordListStore extends ProviderStore {
      * @param changeMethod the HTTP method for updating a record
      * @param body builds the request body for a record with the given value
      */
-    record Listing(String path, List<Entry> entries, String changeMethod, Function<String, JsonNode> body) {}
+    record Listing(String path, List<Entry> entries, String changeMethod, Function<String, Record> body) {}
 
     /**
      * An existing record.

@@ -1,6 +1,5 @@
 package io.scrimplb.app.acme;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.RenewalReply;
 import io.scrimplb.app.core.admin.Access;
@@ -41,8 +40,7 @@ public final class CertificateResources {
             return Reply.text(503, "this load balancer is shutting down; try another load balancer");
         }
         return switch (reply.outcome()) {
-            case ACCEPTED ->
-                Reply.json(200, JsonNodeFactory.instance.objectNode().put("message", reply.message()));
+            case ACCEPTED -> Reply.message(reply.message());
             case REFUSED -> Reply.text(409, reply.message());
             case UNKNOWN -> Reply.text(404, reply.message());
         };

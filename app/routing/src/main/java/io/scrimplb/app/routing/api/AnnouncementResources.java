@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
@@ -31,6 +32,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -53,6 +55,20 @@ public final class AnnouncementResources {
 
     /** Timeout for lease operations, long enough to cover a connection attempt to the endpoint. */
     private static final long WAIT_SECONDS = 8;
+
+    /** @param served whether clients can reach the endpoint, which decides the status of the response */
+    private record Entry(
+            String name,
+            String endpoint,
+            String message,
+            List<String> servedAt,
+            List<String> problems,
+            String announcedBy,
+            long leaseSeconds,
+            long leftSeconds,
+            Optional<Long> answeredSecondsAgo,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String failure,
+            @JsonIgnore boolean served) {}
 
     private final LeaseService leases;
     private final Supplier<List<ListenerStatus>> listeners;
@@ -94,16 +110,15 @@ public final class AnnouncementResources {
                     request.caller().name(),
                     length);
             LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
-            ObjectNode json = Json.object();
-            boolean served = write(lease.result(), json);
+            Entry entry = entry(lease.result());
             Replication replication = lease.replication();
-            String message = withMissing(json.path("message").asText(), replication);
-            Reply stored = ReplicatedReply.of(replication, json);
+            String message = withMissing(entry.message(), replication);
+            Reply stored = ReplicatedReply.of(replication, entry);
             if (replication.isUnsaved()) {
                 return stored;
             }
             return json(
-                    served ? stored.status() : 202,
+                    entry.served() ? stored.status() : 202,
                     Json.read(stored.body(), ObjectNode.class).put("message", message));
         } catch (ConfigException e) {
             return Reply.text(422, e.problems().stream().map(Problem::toString).collect(Collectors.joining("; ")));
@@ -184,20 +199,16 @@ public final class AnnouncementResources {
     }
 
     private Reply reply(List<LeaseView> found) throws IOException {
-        ObjectNode json = Json.object();
-        ArrayNode list = json.putArray("announcements");
-        found.forEach(lease -> write(lease, list.addObject()));
-        return json(200, json);
+        return json(200, Map.of("announcements", found.stream().map(this::entry).toList()));
     }
 
-    private Reply json(int status, ObjectNode json) throws IOException {
+    private Reply json(int status, Object body) throws IOException {
         // End with a newline for display in a terminal.
-        String text = json.toPrettyString() + "\n";
+        String text = Json.writer().withDefaultPrettyPrinter().writeValueAsString(body) + "\n";
         return Reply.json(status, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Writes a lease to {@code json} and returns whether clients can reach its endpoint. */
-    private boolean write(LeaseView lease, ObjectNode json) {
+    private Entry entry(LeaseView lease) {
         List<ServedRoute> routes = ServedRoute.of(lease.routes(), listeners.get());
         List<String> problems = new ArrayList<>(lease.problems());
         routes.stream()
@@ -224,19 +235,18 @@ public final class AnnouncementResources {
         } else {
             message = lease.endpoint() + " does not respond: " + lease.failure();
         }
-        json.put("name", lease.application().name());
-        json.put("endpoint", lease.endpoint());
-        json.put("message", message);
-        urls.forEach(json.putArray("served-at")::add);
-        problems.forEach(json.putArray("problems")::add);
-        json.put("announced-by", lease.by());
-        json.put("lease-seconds", lease.length().toSeconds());
-        json.put("left-seconds", lease.left().plusMillis(500).toSeconds());
-        lease.answered().ifPresent(age -> json.put("answered-seconds-ago", age.toSeconds()));
-        if (!lease.failure().isEmpty()) {
-            json.put("failure", lease.failure());
-        }
-        return !urls.isEmpty() && answers;
+        return new Entry(
+                lease.application().name(),
+                lease.endpoint(),
+                message,
+                urls,
+                problems,
+                lease.by(),
+                lease.length().toSeconds(),
+                lease.left().plusMillis(500).toSeconds(),
+                lease.answered().map(Duration::toSeconds),
+                lease.failure(),
+                !urls.isEmpty() && answers);
     }
 
     private static <T> T value(String name, ScalarType<T> type, String text) throws RequestRefusedException {

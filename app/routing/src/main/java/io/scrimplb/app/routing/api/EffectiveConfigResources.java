@@ -1,7 +1,6 @@
 package io.scrimplb.app.routing.api;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
@@ -18,15 +17,16 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.EndpointSpec;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code /api/v1/effective-config} and {@code /api/v1/definitions}, which list the settings and applications
@@ -69,10 +69,25 @@ public final class EffectiveConfigResources {
     /** The definitions of all applications, by name. */
     public record Definitions(List<Definition> applications) {}
 
+    /** The settings in effect. */
+    public record Settings(List<Setting> values) {}
+
+    /** @param value null if the setting is not set */
+    public record Setting(
+            String key,
+
+            @JsonInclude(JsonInclude.Include.ALWAYS) @Nullable
+            String value,
+
+            String origin) {
+        static Setting of(EffectiveValue value) {
+            String text = value.text().equals(EffectiveValue.NOT_SET) ? null : value.text();
+            return new Setting(value.path(), text, value.origin().toString());
+        }
+    }
+
     /** Maximum number of routes, and of endpoints, listed in a definition. */
     private static final int MAX_LISTED = 20;
-
-    private static final JsonFactory JSON = new JsonFactory();
 
     private final Supplier<LoadedConfig> loaded;
     private final Supplier<SharedConfig> shared;
@@ -249,25 +264,7 @@ public final class EffectiveConfigResources {
     }
 
     private static Reply json(List<EffectiveValue> values) throws IOException {
-        ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-        try (JsonGenerator out = JSON.createGenerator(buffer)) {
-            out.useDefaultPrettyPrinter();
-            out.writeStartObject();
-            out.writeArrayFieldStart("values");
-            for (EffectiveValue value : values) {
-                out.writeStartObject();
-                out.writeStringField("key", value.path());
-                if (value.text().equals(EffectiveValue.NOT_SET)) {
-                    out.writeNullField("value");
-                } else {
-                    out.writeStringField("value", value.text());
-                }
-                out.writeStringField("origin", value.origin().toString());
-                out.writeEndObject();
-            }
-            out.writeEndArray();
-            out.writeEndObject();
-        }
-        return Reply.json(200, buffer.toByteArray());
+        var settings = new Settings(values.stream().map(Setting::of).toList());
+        return Reply.json(200, Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(settings));
     }
 }

@@ -1,11 +1,9 @@
 package io.scrimplb.app.routing.status;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
-import java.util.Locale;
 
 /**
  * An entry in the cluster's event log.
@@ -90,23 +88,5 @@ public record ClusterEvent(Severity severity, String kind, Target target, String
 
     public String object() {
         return target.object();
-    }
-
-    /** Adds the fields that the API shows to a JSON object. */
-    public void writeTo(ObjectNode entry) {
-        entry.put("severity", severity.name().toLowerCase(Locale.ROOT));
-        entry.put("kind", kind);
-        entry.put("object", target.object());
-        entry.put("label", target.label());
-        if (!target.application().isEmpty()) {
-            entry.put("application", target.application());
-        }
-        if (!target.machine().isEmpty()) {
-            entry.put("machine", target.machine());
-        }
-        entry.put("message", message);
-        if (!revision.isEmpty()) {
-            entry.put("revision", revision);
-        }
     }
 }

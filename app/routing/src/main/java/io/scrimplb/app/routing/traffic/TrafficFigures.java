@@ -73,7 +73,8 @@ public record TrafficFigures(
                 percentile(stats.latencies(), 0.99));
     }
 
-    private static Optional<Double> percentile(LatencyDistribution distribution, double share) {
+    /** Returns a percentile in seconds, rounded to microseconds, or empty if there were no requests. */
+    public static Optional<Double> percentile(LatencyDistribution distribution, double share) {
         return distribution.count() == 0
                 ? Optional.empty()
                 : Optional.of(Math.round(distribution.percentile(share) * MICROS_PER_SECOND) / MICROS_PER_SECOND);

@@ -1,13 +1,13 @@
 package io.scrimplb.app.core.process.handover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Address;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Goodbye;
+import io.scrimplb.app.core.process.handover.HandoverMessages.UdpPort;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.io.Json;
 import io.scrimplb.proxy.transport.port.DatagramState;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,12 +29,12 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
                 .toList();
     }
 
-    /** Writes all state except the descriptors to a message. */
-    void describe(ObjectNode message) {
-        ArrayNode list = message.putArray("udp-ports");
-        ports.forEach((address, state) -> HandoverState.address(list.addObject(), address)
-                .put("state", state.description())
-                .put("sockets", state.descriptors().size()));
+    /** Returns all state except the descriptors. */
+    Goodbye describe() {
+        List<UdpPort> list = new ArrayList<>();
+        ports.forEach((address, state) -> list.add(new UdpPort(
+                Address.of(address), state.description(), state.descriptors().size())));
+        return new Goodbye(list);
     }
 
     /**
@@ -43,22 +43,17 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
      * @param description the message that lists the ports
      * @param from the socket on which the ports' file descriptors arrive
      */
-    static DatagramHandover receive(JsonNode description, DescriptorSocket from) throws IOException {
-        int all = 0;
-        for (JsonNode port : description.path("udp-ports")) {
-            all += port.path("sockets").asInt();
-        }
+    static DatagramHandover receive(Goodbye description, DescriptorSocket from) throws IOException {
+        int all = description.udpPorts().stream().mapToInt(UdpPort::sockets).sum();
         return read(description, all == 0 ? List.of() : from.receive(all, DescriptorSocket.PASSING));
     }
 
-    private static DatagramHandover read(JsonNode description, List<Integer> descriptors) throws IOException {
+    private static DatagramHandover read(Goodbye description, List<Integer> descriptors) {
         Map<InetSocketAddress, DatagramState> ports = new LinkedHashMap<>();
         int next = 0;
-        for (JsonNode port : description.path("udp-ports")) {
-            int end = next + port.path("sockets").asInt();
-            ports.put(
-                    HandoverState.address(port),
-                    new DatagramState(port.path("state").asText(), descriptors.subList(next, end)));
+        for (UdpPort port : description.udpPorts()) {
+            int end = next + port.sockets();
+            ports.put(port.at().toSocketAddress(), new DatagramState(port.state(), descriptors.subList(next, end)));
             next = end;
         }
         return new DatagramHandover(ports);
@@ -66,8 +61,7 @@ public record DatagramHandover(Map<InetSocketAddress, DatagramState> ports) {
 
     /** Duplicates the descriptors within this process, like {@link HandoverState#copy}. */
     public DatagramHandover copy(StateDirectory state) throws IOException {
-        ObjectNode description = Json.object();
-        describe(description);
-        return descriptors().isEmpty() ? this : read(description, DescriptorSocket.copy(descriptors(), state));
+
+        return descriptors().isEmpty() ? this : read(describe(), DescriptorSocket.copy(descriptors(), state));
     }
 }

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
@@ -68,12 +69,14 @@ final class HandoverConnection implements AutoCloseable {
         return channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user().equals(Files.getOwner(own));
     }
 
-    ObjectNode message(String type) {
-        return Json.object().put(TYPE, type);
+    void send(String type) throws HandoverException {
+        send(type, Map.of());
     }
 
-    void send(ObjectNode message) throws HandoverException {
-        ByteBuffer bytes = ByteBuffer.wrap((message + "\n").getBytes(StandardCharsets.UTF_8));
+    /** @param fields a record or a map */
+    void send(String type, Object fields) throws HandoverException {
+        ObjectNode message = Json.object().put(TYPE, type).setAll(Json.tree(fields));
+        ByteBuffer bytes = ByteBuffer.wrap((Json.text(message) + "\n").getBytes(StandardCharsets.UTF_8));
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(WRITE_MILLIS);
         try {
             while (bytes.hasRemaining()) {
@@ -93,7 +96,7 @@ final class HandoverConnection implements AutoCloseable {
     /** Tells the other process why the handover is aborted, if it is still connected. */
     void abort(String reason) {
         try {
-            send(message(ABORT).put(REASON, reason));
+            send(ABORT, Map.of(REASON, reason));
         } catch (HandoverException e) {
             log.debug("cannot notify the other process that the handover was cancelled: {}", e.getMessage());
         }
@@ -106,6 +109,19 @@ final class HandoverConnection implements AutoCloseable {
      */
     JsonNode receive(String type, Duration limit) throws HandoverException {
         return receive(type, type, limit);
+    }
+
+    /** Waits for a message of the given type, and returns its fields. */
+    <T> T receive(String type, Class<T> fields, Duration limit) throws HandoverException {
+        return bind(receive(type, limit), fields);
+    }
+
+    static <T> T bind(JsonNode message, Class<T> fields) throws HandoverException {
+        try {
+            return Json.read(message, fields);
+        } catch (IllegalArgumentException e) {
+            throw new HandoverException(Kind.SILENT, "its message is not valid (" + e.getMessage() + ")");
+        }
     }
 
     /** Waits for a message of either of the two given types. See {@link #receive(String, Duration)}. */

@@ -1,9 +1,12 @@
 package io.scrimplb.app.core.process.handover;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.handover.HandoverException.Kind;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Greeting;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Holds;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Ready;
+import io.scrimplb.app.core.process.handover.HandoverMessages.SocketRequest;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.transport.port.ListenAddress;
@@ -15,6 +18,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -168,7 +172,7 @@ public final class HandoverServer implements AutoCloseable {
             }
             boolean resumed;
             try {
-                resumed = greet(connection, first);
+                resumed = greet(connection, HandoverConnection.bind(first, Greeting.class));
             } finally {
                 busy.set(false);
             }
@@ -187,26 +191,21 @@ public final class HandoverServer implements AutoCloseable {
      *
      * @return true only if the handover began but was rolled back
      */
-    private boolean greet(HandoverConnection connection, JsonNode hello) throws HandoverException {
-        Optional<String> obstacle = hello.path("protocol").asInt() == HandoverConnection.PROTOCOL
+    private boolean greet(HandoverConnection connection, Greeting hello) throws HandoverException {
+        Optional<String> obstacle = hello.protocol() == HandoverConnection.PROTOCOL
                 ? process.obstacle()
                 : Optional.of("version " + version + " cannot be replaced by the new version without a restart");
         if (obstacle.isPresent()) {
             connection.abort(obstacle.get());
             return false;
         }
-        long successor = hello.path("pid").asLong();
-        log.info(
-                "process {}, version {}, is about to replace this one",
-                successor,
-                hello.path("version").asText());
-        connection.send(introduction(connection, HandoverConnection.WELCOME, version)
-                .put("ready", process.isReady())
-                .put(HandoverConnection.HOLDS, true));
-        JsonNode request = awaitRequestForSockets(connection);
+        long successor = hello.pid();
+        log.info("process {}, version {}, is about to replace this one", successor, hello.version());
+        connection.send(HandoverConnection.WELCOME, Greeting.of(version, process.isReady()));
+        SocketRequest request = awaitRequestForSockets(connection);
         boolean wanted = false;
         try {
-            offer(connection, request.path("to").asText());
+            offer(connection, request.to());
             connection.receive(HandoverConnection.RELEASE, ANSWER);
             wanted = true;
         } catch (IOException e) {
@@ -223,23 +222,19 @@ public final class HandoverServer implements AutoCloseable {
      * Waits for the new process to request the listening sockets. Until then, answers its questions about our queued
      * requests, so that it can pick a safe moment to take over.
      */
-    private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
+    private SocketRequest awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {
             JsonNode request = connection.receive(HandoverConnection.HOLDS, HandoverConnection.SOCKETS, PREPARATION);
             if (request.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.SOCKETS)) {
-                return request;
+                return HandoverConnection.bind(request, SocketRequest.class);
             }
-            ObjectNode answer = connection.message(HandoverConnection.HOLDS);
-            process.held().forEach(answer.putArray("applications")::add);
-            connection.send(answer);
+            connection.send(HandoverConnection.HOLDS, new Holds(List.copyOf(process.held())));
         }
     }
 
     private void offer(HandoverConnection connection, String name) throws HandoverException, IOException {
         HandoverState offered = process.offer();
-        ObjectNode answer = connection.message(HandoverConnection.SOCKETS);
-        offered.describe(answer);
-        connection.send(answer);
+        connection.send(HandoverConnection.SOCKETS, offered.describe());
         offered.send(receiver(name));
     }
 
@@ -269,32 +264,22 @@ public final class HandoverServer implements AutoCloseable {
         }
     }
 
-    static ObjectNode introduction(HandoverConnection connection, String type, String version) {
-        return connection
-                .message(type)
-                .put("protocol", HandoverConnection.PROTOCOL)
-                .put("version", version)
-                .put("pid", ProcessHandle.current().pid());
-    }
-
     private boolean replace(HandoverConnection connection, long successor) {
         try {
             process.release();
-            connection.send(connection.message(HandoverConnection.RELEASED));
-            JsonNode ready = connection.receive(HandoverConnection.READY, startLimit);
-            Set<ListenAddress> served =
-                    HandoverState.readAddresses(ready, "serves").keySet();
+            connection.send(HandoverConnection.RELEASED);
+            Ready ready = connection.receive(HandoverConnection.READY, Ready.class, startLimit);
+            Set<ListenAddress> served = ready.served();
             DatagramHandover datagrams = process.handOver(served);
-            ObjectNode goodbye = connection.message(HandoverConnection.GOODBYE);
-            datagrams.describe(goodbye);
+
             // Stop listening on the handover socket, so that the new process can bind it.
             stopListening();
-            connection.send(goodbye);
-            passOn(datagrams, ready.path("to").asText());
+            connection.send(HandoverConnection.GOODBYE, datagrams.describe());
+            passOn(datagrams, ready.to());
             log.info("process {} has taken over", successor);
             process.replaced(served);
             return true;
-        } catch (HandoverException | IOException | RuntimeException | OutOfMemoryError e) {
+        } catch (HandoverException | RuntimeException | OutOfMemoryError e) {
             // Catch unchecked failures too. This process has already released its ports and must take them back,
             // whatever went wrong.
             log.warn("process {} did not take over, so this process continues to serve: {}", successor, e.getMessage());

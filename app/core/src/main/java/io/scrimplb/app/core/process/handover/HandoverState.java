@@ -1,14 +1,11 @@
 package io.scrimplb.app.core.process.handover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Address;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Listener;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Sockets;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,7 +13,6 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 
 /**
  * The state that a new process inherits from the process that it replaces.
@@ -49,57 +45,13 @@ public record HandoverState(
                 .toList();
     }
 
-    /**
-     * Adds two JSON arrays to {@code message}. TCP addresses go under the key {@code name}, and UDP addresses under
-     * {@code "udp-" + name}.
-     */
-    static void writeAddresses(
-            ObjectNode message,
-            String name,
-            Collection<ListenAddress> addresses,
-            BiConsumer<ListenAddress, ObjectNode> more) {
-        ArrayNode tcp = message.putArray(name);
-        ArrayNode udp = message.putArray("udp-" + name);
-        for (ListenAddress one : addresses) {
-            more.accept(one, address((one.udp() ? udp : tcp).addObject(), one.address()));
-        }
-    }
-
-    /** Reads the addresses written by {@link #writeAddresses}, with the TCP addresses first. */
-    static Map<ListenAddress, JsonNode> readAddresses(JsonNode message, String name) throws IOException {
-        Map<ListenAddress, JsonNode> found = new LinkedHashMap<>();
-        for (JsonNode tcp : message.path(name)) {
-            found.put(ListenAddress.tcp(address(tcp)), tcp);
-        }
-        for (JsonNode udp : message.path("udp-" + name)) {
-            found.put(ListenAddress.udp(address(udp)), udp);
-        }
-        return found;
-    }
-
-    /** Writes all state except the descriptors to a message. */
-    void describe(ObjectNode message) {
-        writeAddresses(
-                message,
-                "listeners",
-                sockets.keySet(),
-                (address, json) -> json.put(
-                        "sockets", sockets.getOrDefault(address, List.of()).size()));
-        ArrayNode keys = message.putArray("ticket-keys");
-        ticketKeys.forEach(keys::add);
-
-        message.put("applications", applications).put("other-members", otherMembers);
-    }
-
-    static ObjectNode address(ObjectNode json, InetSocketAddress address) {
-        return json.put("address", address.getAddress().getHostAddress()).put("port", address.getPort());
-    }
-
-    /** Reads a socket address. The host must be an IP literal. */
-    static InetSocketAddress address(JsonNode json) throws IOException {
-        InetAddress host = IpLiteral.parse(json.path("address").asText())
-                .orElseThrow(() -> new IOException("a listener has no IP address"));
-        return new InetSocketAddress(host, json.path("port").asInt());
+    /** Returns all state except the descriptors. */
+    Sockets describe() {
+        List<Listener> tcp = new ArrayList<>();
+        List<Listener> udp = new ArrayList<>();
+        sockets.forEach((listener, descriptors) ->
+                (listener.udp() ? udp : tcp).add(new Listener(Address.of(listener.address()), descriptors.size())));
+        return new Sockets(tcp, udp, ticketKeys, applications, otherMembers);
     }
 
     void send(Path to) throws IOException {
@@ -112,22 +64,21 @@ public record HandoverState(
      * @param description the message with the list of listeners and the keys
      * @param from the socket on which the file descriptors arrive
      */
-    static HandoverState receive(JsonNode description, DescriptorSocket from) throws IOException {
+    static HandoverState receive(Sockets description, DescriptorSocket from) throws IOException {
         Map<ListenAddress, Integer> counts = new LinkedHashMap<>();
-        readAddresses(description, "listeners")
-                .forEach((address, listener) ->
-                        counts.put(address, listener.path("sockets").asInt()));
-        int all = counts.values().stream().mapToInt(Integer::intValue).sum();
-        List<byte[]> keys = new ArrayList<>();
-        for (JsonNode key : description.path("ticket-keys")) {
-            keys.add(key.binaryValue());
+        for (Listener tcp : description.listeners()) {
+            counts.put(ListenAddress.tcp(tcp.at().toSocketAddress()), tcp.sockets());
         }
+        for (Listener udp : description.udpListeners()) {
+            counts.put(ListenAddress.udp(udp.at().toSocketAddress()), udp.sockets());
+        }
+        int all = counts.values().stream().mapToInt(Integer::intValue).sum();
 
         return new HandoverState(
                 divide(counts, from.receive(all, DescriptorSocket.PASSING)),
-                keys,
-                description.path("applications").asInt(),
-                description.path("other-members").asInt());
+                description.ticketKeys(),
+                description.applications(),
+                description.otherMembers());
     }
 
     private static Map<ListenAddress, List<Integer>> divide(

@@ -1,8 +1,12 @@
 package io.scrimplb.app.core.process.handover;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.process.handover.HandoverException.Kind;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Goodbye;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Greeting;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Holds;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Ready;
+import io.scrimplb.app.core.process.handover.HandoverMessages.SocketRequest;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Sockets;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.transport.port.ListenAddress;
@@ -12,7 +16,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -62,12 +65,12 @@ public final class RunningProcess implements AutoCloseable {
     private boolean ended;
     private boolean silent;
 
-    private RunningProcess(Path directory, HandoverConnection connection, JsonNode welcome) {
-        this.process = ProcessHandle.of(welcome.path("pid").asLong());
+    private RunningProcess(Path directory, HandoverConnection connection, Greeting welcome) {
+        this.process = ProcessHandle.of(welcome.pid());
         this.directory = directory;
         this.connection = connection;
-        this.ready = welcome.path("ready").asBoolean();
-        this.tellsHolds = welcome.path(HandoverConnection.HOLDS).asBoolean();
+        this.ready = welcome.ready();
+        this.tellsHolds = welcome.holds();
     }
 
     /**
@@ -129,7 +132,7 @@ public final class RunningProcess implements AutoCloseable {
      */
     private static void introduce(HandoverConnection connection, String version) throws HandoverException {
         try {
-            connection.send(HandoverServer.introduction(connection, HandoverConnection.HELLO, version));
+            connection.send(HandoverConnection.HELLO, Greeting.of(version, false));
         } catch (HandoverException e) {
             if (e.kind() != Kind.GONE) {
                 throw e;
@@ -142,11 +145,8 @@ public final class RunningProcess implements AutoCloseable {
         boolean greeted = false;
         try {
             introduce(connection, version);
-            JsonNode welcome = connection.receive(HandoverConnection.WELCOME, ANSWER);
-            log.info(
-                    "replacing process {}, version {}",
-                    welcome.path("pid").asLong(),
-                    welcome.path("version").asText());
+            Greeting welcome = connection.receive(HandoverConnection.WELCOME, Greeting.class, ANSWER);
+            log.info("replacing process {}, version {}", welcome.pid(), welcome.version());
             greeted = true;
             return Optional.of(new RunningProcess(directory, connection, welcome));
         } catch (HandoverException e) {
@@ -221,20 +221,18 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     private List<String> held() throws HandoverException {
-        List<String> names = new ArrayList<>();
         try {
-            connection.send(connection.message(HandoverConnection.HOLDS));
-            connection
-                    .receive(HandoverConnection.HOLDS, ANSWER)
-                    .path("applications")
-                    .forEach(name -> names.add(name.asText()));
+            connection.send(HandoverConnection.HOLDS);
+            return connection
+                    .receive(HandoverConnection.HOLDS, Holds.class, ANSWER)
+                    .applications();
         } catch (HandoverException e) {
             // Ignore the error if the old process has exited. The next step of the handover handles that case.
             if (e.kind() != Kind.GONE) {
                 throw e;
             }
+            return List.of();
         }
-        return names;
     }
 
     /**
@@ -252,9 +250,10 @@ public final class RunningProcess implements AutoCloseable {
             if (!connection.isSameUser(own)) {
                 throw new IOException("it belongs to another user");
             }
-            connection.send(connection.message(HandoverConnection.SOCKETS).put("to", OWN_SOCKET));
-            inherited = HandoverState.receive(connection.receive(HandoverConnection.SOCKETS, ANSWER), receiver);
-            connection.send(connection.message(HandoverConnection.RELEASE));
+            connection.send(HandoverConnection.SOCKETS, new SocketRequest(OWN_SOCKET));
+            inherited = HandoverState.receive(
+                    connection.receive(HandoverConnection.SOCKETS, Sockets.class, ANSWER), receiver);
+            connection.send(HandoverConnection.RELEASE);
             connection.receive(HandoverConnection.RELEASED, RELEASE);
         } catch (HandoverException e) {
             if (e.kind() != Kind.GONE) {
@@ -283,13 +282,13 @@ public final class RunningProcess implements AutoCloseable {
     }
 
     DatagramHandover dismiss(Collection<ListenAddress> served, Duration limit) throws HandoverException {
-        ObjectNode message = connection.message(HandoverConnection.READY).put("to", OWN_SOCKET);
-        HandoverState.writeAddresses(message, "serves", served, (address, json) -> {});
+
         boolean sent = false;
         try (DescriptorSocket receiver = DescriptorSocket.listen(directory.resolve(OWN_SOCKET))) {
-            connection.send(message);
+            connection.send(HandoverConnection.READY, Ready.of(OWN_SOCKET, served));
             sent = true;
-            return DatagramHandover.receive(connection.receive(HandoverConnection.GOODBYE, limit), receiver);
+            return DatagramHandover.receive(
+                    connection.receive(HandoverConnection.GOODBYE, Goodbye.class, limit), receiver);
         } catch (IOException e) {
             if (!sent) {
                 throw new HandoverException(Kind.SILENT, IoErrorText.text(e));

@@ -1,8 +1,8 @@
 package io.scrimplb.app.core.process.handover;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.process.handover.HandoverMessages.Address;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.proxy.WakeProgress;
 import java.io.IOException;
@@ -11,7 +11,9 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -25,6 +27,12 @@ public final class SuccessorProcess implements Successor {
     private static final Duration ANSWER = Duration.ofSeconds(2);
     private static final Logger log = LoggerFactory.getLogger(SuccessorProcess.class);
 
+    private record Request(String member, String application) {}
+
+    private record Answer(boolean starting, List<Endpoint> endpoints) {}
+
+    private record Endpoint(@JsonUnwrapped Address at, String name) {}
+
     private final Path socket;
 
     public SuccessorProcess(StateDirectory state) {
@@ -35,17 +43,11 @@ public final class SuccessorProcess implements Successor {
     public Optional<WakeProgress> wake(String member, String application) {
         try (SocketChannel channel = SocketChannel.open(UnixDomainSocketAddress.of(socket));
                 HandoverConnection connection = new HandoverConnection(channel)) {
-            connection.send(connection
-                    .message(HandoverConnection.WAKE)
-                    .put("member", member)
-                    .put("application", application));
-            JsonNode answer = connection.receive(HandoverConnection.WAKE, ANSWER);
+            connection.send(HandoverConnection.WAKE, new Request(member, application));
+            Answer answer = connection.receive(HandoverConnection.WAKE, Answer.class, ANSWER);
             Map<InetSocketAddress, String> endpoints = new HashMap<>();
-            for (JsonNode endpoint : answer.path("endpoints")) {
-                endpoints.put(
-                        HandoverState.address(endpoint), endpoint.path("name").asText());
-            }
-            return Optional.of(new WakeProgress(answer.path("starting").asBoolean(), endpoints));
+            answer.endpoints().forEach(endpoint -> endpoints.put(endpoint.at().toSocketAddress(), endpoint.name()));
+            return Optional.of(new WakeProgress(answer.starting(), endpoints));
         } catch (HandoverException | IOException e) {
             log.debug("the new process cannot wake {}: {}", application, e.getMessage());
             return Optional.empty();
@@ -53,20 +55,16 @@ public final class SuccessorProcess implements Successor {
     }
 
     /** Answers a request from {@link #wake}. Runs in the new process. */
-    static void answer(HandoverConnection connection, JsonNode request, Successor self) throws HandoverException {
-        WakeProgress progress = self.wake(
-                        request.path("member").asText(),
-                        request.path("application").asText())
-                .orElse(null);
+    static void answer(HandoverConnection connection, JsonNode message, Successor self) throws HandoverException {
+        Request request = HandoverConnection.bind(message, Request.class);
+        WakeProgress progress =
+                self.wake(request.member(), request.application()).orElse(null);
         if (progress == null) {
             connection.abort("the state of the application is not known");
             return;
         }
-        ObjectNode answer = connection.message(HandoverConnection.WAKE).put("starting", progress.starting());
-        ArrayNode endpoints = answer.putArray("endpoints");
-        progress.endpoints()
-                .forEach((address, name) ->
-                        HandoverState.address(endpoints.addObject(), address).put("name", name));
-        connection.send(answer);
+        List<Endpoint> endpoints = new ArrayList<>();
+        progress.endpoints().forEach((address, name) -> endpoints.add(new Endpoint(Address.of(address), name)));
+        connection.send(HandoverConnection.WAKE, new Answer(progress.starting(), endpoints));
     }
 }

@@ -2,9 +2,6 @@ package io.scrimplb.app.core.process.state;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.io.Json;
 import java.io.EOFException;
 import java.io.IOException;
@@ -13,7 +10,6 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -26,7 +22,6 @@ import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -96,6 +91,19 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             String permissions,
             FileTime modified,
             @Nullable ByteBuffer content) {}
+
+    private record Index(int format, Instant made, List<IndexedPlace> places) {}
+
+    private record IndexedPlace(String path, boolean usual, List<IndexedItem> items) {}
+
+    /** @param entry the name of the content in the archive, or null for a directory */
+    private record IndexedItem(
+            String name,
+            String owner,
+            String group,
+            String permissions,
+            long modified,
+            @Nullable String entry) {}
 
     /** Opens a file under a directory without following any symbolic links. */
     @FunctionalInterface
@@ -260,31 +268,30 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
     }
 
     private void writeEntries(ZipOutputStream zip) throws IOException {
-        ObjectNode index =
-                JsonNodeFactory.instance.objectNode().put("format", FORMAT).put("made", made.toString());
-        ArrayNode list = index.putArray("places");
+        List<IndexedPlace> list = new ArrayList<>();
         for (Place place : places) {
             String prefix = list.size() + "/";
-            ArrayNode items = list.addObject()
-                    .put("path", place.path().toString())
-                    .put("usual", place.usual())
-                    .putArray("items");
+            List<IndexedItem> items = new ArrayList<>();
+            list.add(new IndexedPlace(place.path().toString(), place.usual(), items));
             for (Item item : place.items()) {
-                ObjectNode entry = items.addObject().put("name", item.name()).put("owner", item.owner());
-                entry.put("group", item.group())
-                        .put("permissions", item.permissions())
-                        .put("modified", item.modified().toMillis());
+                String entry = null;
                 ByteBuffer content = item.content();
                 if (content != null) {
-                    String name = prefix + (item.name().isEmpty() ? place.path().getFileName() : item.name());
-                    entry.put("entry", name);
-                    zip.putNextEntry(new ZipEntry(name));
+                    entry = prefix + (item.name().isEmpty() ? place.path().getFileName() : item.name());
+                    zip.putNextEntry(new ZipEntry(entry));
                     zip.write(content.array());
                 }
+                items.add(new IndexedItem(
+                        item.name(),
+                        item.owner(),
+                        item.group(),
+                        item.permissions(),
+                        item.modified().toMillis(),
+                        entry));
             }
         }
         zip.putNextEntry(new ZipEntry(INDEX));
-        zip.write(index.toPrettyString().getBytes(StandardCharsets.UTF_8));
+        zip.write(Json.writer().withDefaultPrettyPrinter().writeValueAsBytes(new Index(FORMAT, made, list)));
     }
 
     /**
@@ -294,21 +301,18 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
      */
     public static Backup read(Path archive) throws IOException {
         try (ZipFile zip = new ZipFile(archive.toFile())) {
-            JsonNode index = Json.parse(content(zip, INDEX, List.of(), archive).array());
-            if (index.path("format").asInt() != FORMAT) {
+            JsonNode json = Json.parse(content(zip, INDEX, List.of(), archive).array());
+            if (json.path("format").asInt() != FORMAT) {
                 throw new FileSystemException(
                         archive.toString(), null, "was created by a newer version; install that version");
             }
             List<Place> places = new ArrayList<>();
-            for (JsonNode place : index.path("places")) {
+            Index index = Json.read(json, Index.class);
+            for (IndexedPlace place : index.places()) {
                 places.add(place(zip, place, archive));
             }
-            return new Backup(Instant.parse(index.path("made").asText()), List.copyOf(places), List.of());
-        } catch (ZipException
-                | EOFException
-                | JsonProcessingException
-                | IllegalArgumentException
-                | DateTimeParseException e) {
+            return new Backup(index.made(), List.copyOf(places), List.of());
+        } catch (ZipException | EOFException | JsonProcessingException | IllegalArgumentException e) {
             throw new FileSystemException(
                     archive.toString(), null, "is damaged, or was not created by 'scrimp backup'");
         }
@@ -332,27 +336,26 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
         }
     }
 
-    private static Place place(ZipFile zip, JsonNode place, Path archive) throws IOException {
-        Path path = Path.of(place.path("path").asText()).normalize();
+    private static Place place(ZipFile zip, IndexedPlace place, Path archive) throws IOException {
+        Path path = Path.of(place.path()).normalize();
         List<Item> items = new ArrayList<>();
-        for (JsonNode item : place.path("items")) {
-            String name = item.path("name").asText();
+        for (IndexedItem item : place.items()) {
+            String name = item.name();
             if (name.isEmpty() != items.isEmpty() || !name.matches("(?s)(?!/)(?!(.*/)?\\.\\.(/|$)).*")) {
                 throw new ZipException("an entry's path points outside its directory");
             }
             items.add(new Item(
                     name,
-                    item.path("owner").asText(),
-                    item.path("group").asText(),
-                    PosixFilePermissions.toString(PosixFilePermissions.fromString(
-                            item.path("permissions").asText())),
-                    FileTime.fromMillis(item.path("modified").asLong()),
-                    item.has("entry") ? content(zip, item.path("entry").asText(), items, archive) : null));
+                    item.owner(),
+                    item.group(),
+                    PosixFilePermissions.toString(PosixFilePermissions.fromString(item.permissions())),
+                    FileTime.fromMillis(item.modified()),
+                    item.entry() != null ? content(zip, item.entry(), items, archive) : null));
         }
         if (items.isEmpty() || !path.isAbsolute() || path.getParent() == null) {
             throw new ZipException("no place");
         }
-        return new Place(path, place.path("usual").asBoolean(), List.copyOf(items));
+        return new Place(path, place.usual(), List.copyOf(items));
     }
 
     private static ByteBuffer content(ZipFile zip, String name, List<Item> earlier, Path archive) throws IOException {

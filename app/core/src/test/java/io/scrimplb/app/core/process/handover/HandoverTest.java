@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.unix.FileDescriptor;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.WakeProgress;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -203,10 +204,11 @@ class HandoverTest {
         try (HandoverConnection connection = stranger();
                 DescriptorSocket receiver = DescriptorSocket.listen(
                         state.below(HandoverServer.DIRECTORY).path().resolve("to"))) {
-            connection.send(connection.message("hello").put("protocol", 1));
+            connection.send("hello", Json.object().put("protocol", 1));
             connection.receive("welcome", PATIENCE);
-            connection.send(connection.message("sockets").put("to", "to"));
-            HandoverState inherited = HandoverState.receive(connection.receive("sockets", PATIENCE), receiver);
+            connection.send("sockets", Json.object().put("to", "to"));
+            HandoverState inherited = HandoverState.receive(
+                    connection.receive("sockets", HandoverMessages.Sockets.class, PATIENCE), receiver);
             new FileDescriptor(inherited.sockets().get(ADDRESS).get(0)).close();
         }
         awaitCalls("keep");
@@ -279,15 +281,13 @@ class HandoverTest {
         try (HandoverConnection connection = stranger();
                 DescriptorSocket receiver = DescriptorSocket.listen(
                         state.below(HandoverServer.DIRECTORY).path().resolve("to"))) {
-            connection.send(connection
-                    .message("hello")
-                    .put("protocol", 1)
-                    .put("version", "2")
-                    .put("pid", hanging.pid()));
+            connection.send(
+                    "hello",
+                    Json.object().put("protocol", 1).put("version", "2").put("pid", hanging.pid()));
             connection.receive("welcome", PATIENCE);
-            connection.send(connection.message("sockets").put("to", "to"));
-            HandoverState.receive(connection.receive("sockets", PATIENCE), receiver);
-            connection.send(connection.message("release"));
+            connection.send("sockets", Json.object().put("to", "to"));
+            HandoverState.receive(connection.receive("sockets", HandoverMessages.Sockets.class, PATIENCE), receiver);
+            connection.send("release", Json.object());
             connection.receive("released", PATIENCE);
 
             assertThatThrownBy(() -> connection.receive("goodbye", PATIENCE))
@@ -315,7 +315,7 @@ class HandoverTest {
     @Test
     void aNewProcessWithAnotherProtocolIsRefused() throws Exception {
         try (HandoverConnection connection = stranger()) {
-            connection.send(connection.message("hello").put("protocol", 2).put("a field", "of the future"));
+            connection.send("hello", Json.object().put("protocol", 2).put("a field", "of the future"));
 
             assertThatThrownBy(() -> connection.receive("welcome", PATIENCE))
                     .hasMessage("version 1 cannot be replaced by the new version without a restart");

@@ -1,7 +1,6 @@
 package io.scrimplb.app.access.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.access.abuse.Ban;
 import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.abuse.Network;
@@ -11,11 +10,9 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.TokenFlags;
-import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -56,6 +53,10 @@ public final class BanResources {
 
     /** The fields that a ban or unban response adds to {@link ReplicatedReply}. */
     public record Warnings(List<String> warnings) {}
+
+    /** A request to ban or unban. Only a ban can have a length. */
+    public record Change(
+            List<String> addresses, @JsonProperty("for") Optional<String> length) {}
 
     private final Bans bans;
 
@@ -98,10 +99,9 @@ public final class BanResources {
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {
         try {
-            JsonNode body = Json.parse(request.body());
-            List<Network> networks = networks(body);
-            boolean timed = banning && body.has("for");
-            if (body.size() > (timed ? 2 : 1) || !request.query().isEmpty()) {
+            Change body = request.json(Change.class);
+            List<Network> networks = networks(body.addresses());
+            if ((!banning && body.length().isPresent()) || !request.query().isEmpty()) {
                 return Reply.text(
                         400,
                         "this request takes no query parameters, and its body may contain only 'addresses'"
@@ -109,15 +109,11 @@ public final class BanResources {
             }
             String who = "operator " + request.caller().name();
             Bans.Changed changed = (banning
-                            ? bans.ban(
-                                    networks,
-                                    timed ? Optional.of(length(body.path("for").asText())) : Optional.empty(),
-                                    who)
+                            ? bans.ban(networks, body.length().map(BanResources::length), who)
                             : bans.unban(networks, who))
                     .get(WAIT_SECONDS, TimeUnit.SECONDS);
             return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
-        } catch (JsonProcessingException e) {
-            return Reply.text(400, "the body is not JSON, or has more than " + MAX_ADDRESSES + " addresses");
+
         } catch (IllegalArgumentException e) {
             return Reply.text(400, String.valueOf(e.getMessage()));
         } catch (ExecutionException e) {
@@ -144,14 +140,11 @@ public final class BanResources {
         }
     }
 
-    private static List<Network> networks(JsonNode body) {
-        JsonNode addresses = body.path("addresses");
-        if (!addresses.isArray() || addresses.isEmpty() || addresses.size() > MAX_ADDRESSES) {
+    private static List<Network> networks(List<String> addresses) {
+        if (addresses.isEmpty() || addresses.size() > MAX_ADDRESSES) {
             throw new IllegalArgumentException("specify 1 to " + MAX_ADDRESSES
                     + " addresses or networks, as in {\"addresses\": [\"203.0.113.7\"]}");
         }
-        List<Network> networks = new ArrayList<>();
-        addresses.forEach(one -> networks.add(Network.parse(one.asText())));
-        return networks;
+        return addresses.stream().map(Network::parse).toList();
     }
 }

@@ -1,15 +1,13 @@
 package io.scrimplb.app.access.api;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.auth.Passwords;
 import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Caller;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.settings.PasswordHashes;
@@ -36,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles console login and logout, creates the links for {@code scrimp console}, and hashes passwords. Thread-safe.
@@ -85,6 +84,23 @@ public final class SessionResources {
             Optional<String> role,
             Optional<Instant> expires) {}
 
+    /** A request for a {@link Link}. The default role is {@code operator}. */
+    public record LinkRequest(Optional<String> role) {}
+
+    private record Login(
+            @Nullable String ticket,
+            @Nullable String user,
+            @Nullable String password) {}
+
+    private record Session(String token, Instant expires) {}
+
+    private record LoggedIn(String name, String role, boolean owner) {}
+
+    private record LoggedOut(String linkCommand, List<String> ways, @Nullable String loginUrl) {}
+
+    @Json.EmptyIfMissing
+    private record HashRequest(String password) {}
+
     private final ConsoleSessions sessions;
     private final Supplier<Optional<ConsoleConfig>> config;
     private final Supplier<Optional<Passwords>> passwords;
@@ -133,8 +149,8 @@ public final class SessionResources {
             CompletableFuture<Reply> reply;
             try {
                 reply = handler.answerLater(request);
-            } catch (JsonProcessingException e) {
-                reply = now(Reply.text(400, "the body is not JSON"));
+            } catch (RequestRefusedException e) {
+                reply = now(e.reply());
             } catch (IOException | RuntimeException e) {
                 reply = CompletableFuture.failedFuture(e);
             }
@@ -169,22 +185,14 @@ public final class SessionResources {
     }
 
     private Reply show(Caller caller, boolean onDomain) {
-        ObjectNode answer = Json.object();
         Access access = caller.access();
-        boolean reads = access == Access.READ || access == Access.OPERATE;
-        if (reads) {
-            answer.put("name", caller.name()).put("role", access.role()).put("owner", caller.ownsProcess());
-        } else {
-            answer.put("link-command", Installation.CURRENT.command("console"));
-            ArrayNode ways = answer.putArray("ways").add("link").add("token");
-            if (!hashes().isEmpty()) {
-                ways.add("password");
-            }
-            if (onDomain && config.get().flatMap(ConsoleConfig::login).isPresent()) {
-                answer.put("login-url", LOGIN);
-            }
+        if (access == Access.READ || access == Access.OPERATE) {
+            return Reply.jsonLine(200, new LoggedIn(caller.name(), access.role(), caller.ownsProcess()));
         }
-        return Reply.jsonLine(200, answer);
+        List<String> ways = hashes().isEmpty() ? List.of("link", "token") : List.of("link", "token", "password");
+        boolean hasLogin =
+                onDomain && config.get().flatMap(ConsoleConfig::login).isPresent();
+        return Reply.jsonLine(200, new LoggedOut(Installation.CURRENT.command("console"), ways, hasLogin ? LOGIN : null));
     }
 
     private Map<String, String> hashes() {
@@ -192,15 +200,17 @@ public final class SessionResources {
     }
 
     private CompletableFuture<Reply> logIn(AdminRequest request) throws IOException {
-        JsonNode body = Json.parse(request.text());
-        if (body.has("ticket")) {
-            return sessions.redeem(body.path("ticket").asText())
+        Login body = request.json(Login.class);
+        if (body.ticket() != null) {
+            return sessions.redeem(body.ticket())
                     .thenApply(session -> session.map(this::begun)
                             .orElseGet(() ->
                                     unauthorized("this link has already been used or has expired; run 'scrimp console'"
                                             + " to get a new one")));
         }
-        if (!body.has("user") || !body.has("password")) {
+        String name = body.user();
+        String password = body.password();
+        if (name == null || password == null) {
             return now(Reply.text(400, "the request must contain either 'ticket' or both 'user' and 'password'"));
         }
         // Read the configuration only once. Otherwise a concurrent reload could make us check the password against one
@@ -210,7 +220,7 @@ public final class SessionResources {
         if (users == null) {
             return now(unauthorized("the console has no users; log in with the link from 'scrimp console'"));
         }
-        String name = body.path("user").asText();
+
         Reply wrong = unauthorized("incorrect user name or password");
         Long client = ClientAddresses.clientKey(request.client());
         if (!enter(client)) {
@@ -218,8 +228,7 @@ public final class SessionResources {
         }
         return passwords
                 .get()
-                .map(checks ->
-                        checks.check(users.hashes(), name, body.path("password").asText(), request.client()))
+                .map(checks -> checks.check(users.hashes(), name, password, request.client()))
                 .orElseGet(() -> CompletableFuture.completedFuture(Passwords.Verdict.BUSY))
                 .whenComplete((verdict, failure) -> leave(client))
                 .thenCompose(verdict -> switch (verdict) {
@@ -236,11 +245,7 @@ public final class SessionResources {
     }
 
     private Reply begun(ConsoleSessions.Issued session) {
-        return Reply.jsonLine(
-                200,
-                Json.object()
-                        .put("token", session.text())
-                        .put("expires", session.expires().toString()));
+        return Reply.jsonLine(200, new Session(session.text(), session.expires()));
     }
 
     private CompletableFuture<Reply> logOut(AdminRequest request) {
@@ -291,9 +296,7 @@ public final class SessionResources {
                     "creating a login link requires the admin-token; if you do not have that token, run '"
                             + Installation.CURRENT.command("console") + "' on a load balancer"));
         }
-        String role = Json.parse(request.body().length == 0 ? "{}" : request.text())
-                .path("role")
-                .asText(Access.OPERATE.role());
+        String role = request.json(LinkRequest.class).role().orElse(Access.OPERATE.role());
         boolean operator = role.equals(Access.OPERATE.role());
         if (!operator && !role.equals(Access.READ.role())) {
             return now(Reply.text(400, "the role must be 'operator' or 'viewer'"));
@@ -366,7 +369,7 @@ public final class SessionResources {
     }
 
     private CompletableFuture<Reply> hash(AdminRequest request) throws IOException {
-        byte[] password = Json.parse(request.text()).path("password").asText("").getBytes(StandardCharsets.UTF_8);
+        byte[] password = request.json(HashRequest.class).password().getBytes(StandardCharsets.UTF_8);
         if (password.length == 0 || password.length > PasswordHashes.MAX_PASSWORD_BYTES) {
             return now(
                     Reply.text(422, "the password must be 1 to " + PasswordHashes.MAX_PASSWORD_BYTES + " bytes long"));
@@ -375,8 +378,7 @@ public final class SessionResources {
                 .get()
                 .map(checks -> checks.hash(password))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
-                .thenApply(made -> made.map(
-                                hash -> Reply.jsonLine(200, Json.object().put("hash", hash)))
+                .thenApply(made -> made.map(hash -> Reply.jsonLine(200, Map.of("hash", hash)))
                         .orElse(Reply.BUSY));
     }
 }

@@ -1,8 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PrivateKeys;
 import io.scrimplb.io.Json;
@@ -33,6 +31,14 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
             .reversed()
             .thenComparing(AcmeAccount::fingerprint, Arrays::compareUnsigned);
 
+    @Json.EpochMillis
+    @Json.EmptyIfMissing
+    private record Stored(
+            String location,
+            Instant created,
+            @JsonProperty("public") byte[] publicKey,
+            @JsonProperty("private") byte[] privateKey) {}
+
     private byte[] fingerprint() {
         return JdkCrypto.sha256(pair.getPublic().getEncoded());
     }
@@ -48,12 +54,11 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
     }
 
     String json() {
-        ObjectNode json = Json.object();
-        json.put("location", location.toString());
-        json.put("created", created.toEpochMilli());
-        json.put("public", Base64.getEncoder().encodeToString(pair.getPublic().getEncoded()));
-        json.put("private", Base64.getEncoder().encodeToString(pair.getPrivate().getEncoded()));
-        return Json.text(json);
+        return Json.text(new Stored(
+                location.toString(),
+                created,
+                pair.getPublic().getEncoded(),
+                pair.getPrivate().getEncoded()));
     }
 
     /**
@@ -61,25 +66,18 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
      */
     static AcmeAccount read(String text) throws GeneralSecurityException {
         try {
-            JsonNode json = Json.parse(text);
+            Stored stored = Json.read(text, Stored.class);
             KeyFactory factory = KeyFactory.getInstance("EC");
             KeyPair pair = new KeyPair(
-                    factory.generatePublic(new X509EncodedKeySpec(bytes(json, "public"))),
-                    factory.generatePrivate(new PKCS8EncodedKeySpec(bytes(json, "private"))));
+                    factory.generatePublic(new X509EncodedKeySpec(stored.publicKey())),
+                    factory.generatePrivate(new PKCS8EncodedKeySpec(stored.privateKey())));
             if (!PrivateKeys.belongTogether(pair.getPrivate(), pair.getPublic())) {
                 throw new GeneralSecurityException("the public and private keys of the account do not match");
             }
-            return new AcmeAccount(
-                    URI.create(json.path("location").asText()).toURL(),
-                    pair,
-                    Instant.ofEpochMilli(json.path("created").asLong()));
-        } catch (JsonProcessingException | MalformedURLException | RuntimeException e) {
+            return new AcmeAccount(URI.create(stored.location()).toURL(), pair, stored.created());
+        } catch (MalformedURLException | RuntimeException e) {
             throw new GeneralSecurityException("it does not contain a valid account");
         }
-    }
-
-    private static byte[] bytes(JsonNode json, String field) {
-        return Base64.getDecoder().decode(json.path(field).asText());
     }
 
     @Override

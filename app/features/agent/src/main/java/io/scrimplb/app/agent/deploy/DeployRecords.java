@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.deploy;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.app.model.application.Application;
@@ -126,14 +125,8 @@ final class DeployRecords {
 
     private CompletableFuture<Optional<String>> save() {
         Map<String, DeployRecord> now = new TreeMap<>(records);
-        return file.map(saved -> saved.save(() -> text(now)))
+        return file.map(saved -> saved.save(() -> Json.text(now)))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
-    }
-
-    private static String text(Map<String, DeployRecord> records) {
-        ObjectNode all = Json.object();
-        records.forEach((name, record) -> all.set(name, Json.tree(record)));
-        return Json.text(all);
     }
 
     private static Map<String, DeployRecord> parse(String text) throws IOException {

@@ -1,17 +1,32 @@
 package io.scrimplb.app.monitoring.alert;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.io.Json;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 
 /** Builds the HTTP requests for the supported webhook formats. Stateless. */
 final class WebhookRequests {
     static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private record Body(
+            String id,
+            String kind,
+            String state,
+            String object,
+            String severity,
+            String summary,
+            String code,
+            String hint,
+            String text,
+            Instant began,
+            Optional<Instant> ended,
+            String loadBalancer) {}
 
     private WebhookRequests() {}
 
@@ -27,23 +42,22 @@ final class WebhookRequests {
     }
 
     private static HttpRequest json(HttpRequest.Builder request, AlertMessage message, String sender) {
-        ObjectNode body = Json.object();
-        body.put("id", message.tracked().key());
-        body.put("kind", message.tracked().kind().label());
-        body.put("state", message.ended().isPresent() ? "ended" : "began");
-        body.put("object", message.tracked().problem().object());
-        body.put("severity", message.tracked().problem().severity().label());
-        body.put("summary", message.tracked().problem().summary());
-        body.put("code", message.tracked().problem().code().id());
-        body.put("hint", message.tracked().problem().hint());
-        body.put("text", message.text());
-        body.put("began", message.began().toString());
-        message.ended()
-                .ifPresent(time ->
-                        body.put("ended", time.truncatedTo(ChronoUnit.MILLIS).toString()));
-        body.put("load-balancer", sender);
+        Problem problem = message.tracked().problem();
+        var body = new Body(
+                message.tracked().key(),
+                message.tracked().kind().label(),
+                message.ended().isPresent() ? "ended" : "began",
+                problem.object(),
+                problem.severity().label(),
+                problem.summary(),
+                problem.code().id(),
+                problem.hint(),
+                message.text(),
+                message.began(),
+                message.ended().map(time -> time.truncatedTo(ChronoUnit.MILLIS)),
+                sender);
         return request.header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString(body.toString()))
+                .POST(BodyPublishers.ofString(Json.text(body)))
                 .build();
     }
 

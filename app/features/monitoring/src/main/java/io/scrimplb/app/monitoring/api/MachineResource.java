@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.feature.AnnouncementEvents;
@@ -17,7 +16,6 @@ import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficStats;
-import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -97,7 +95,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
         versions.keySet().removeIf(id -> view.member(id).isEmpty());
     }
 
-    private JsonNode machines() {
+    private MachineEntry.Listing machines() {
         List<HostReport.Entry> loadBalancers = fleet.hosts();
         Status status = fleet.recentStatus();
         Map<String, MemberStatus> members = new HashMap<>();
@@ -140,7 +138,7 @@ public final class MachineResource implements Feature, AnnouncementEvents {
                     Optional.ofNullable(needsOwnRow ? null : balancersByBackend.get(handle)),
                     Optional.ofNullable(away ? departures.get(host) : null)));
         }
-        return Json.tree(new MachineEntry.Listing(machines));
+        return new MachineEntry.Listing(machines);
     }
 
     /**

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.api;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
@@ -27,7 +26,8 @@ final class Readings {
     private static final Pattern GZIP = Pattern.compile("(?i)(^|,)\\s*gzip\\s*(,|$|;\\s*q=(1|0\\.0*[1-9]))");
 
     interface Reader {
-        JsonNode read(AdminRequest request) throws RequestRefusedException;
+        /** Returns a record or a tree. */
+        Object read(AdminRequest request) throws RequestRefusedException;
     }
 
     private Readings() {}

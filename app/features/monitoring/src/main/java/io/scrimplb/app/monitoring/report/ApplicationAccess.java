@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
@@ -36,6 +37,23 @@ final class ApplicationAccess {
 
     private static final int MAX_MACHINES = 100;
 
+    /** @param ports listed only if there are no URLs */
+    record Description(
+            int urlCount,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> urls,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> ports,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> machines,
+            @JsonUnwrapped Restrictions restrictions,
+            Optional<String> redirect,
+            Optional<Closed> maintenance) {}
+
+    /** @param partly the kinds of protection that do not apply to all requests */
+    record Restrictions(
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> protection,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<String> partly) {}
+
+    record Closed(String message, Optional<Instant> until) {}
+
     private final List<ListenerStatus> listeners;
     private final Map<String, List<FilterSpec>> filters = new HashMap<>();
     private final SharedConfig shared;
@@ -51,49 +69,41 @@ final class ApplicationAccess {
         }
     }
 
-    void describe(ApplicationStatus application, int maxUrls, ObjectNode row) {
+    Description describe(ApplicationStatus application, int maxUrls) {
         List<Route> routes = application.routes();
         List<String> urls =
                 routes.stream().flatMap(route -> url(route).stream()).distinct().toList();
-        row.put("url-count", urls.size());
-        put(row, "urls", urls.stream().limit(maxUrls));
-        if (urls.isEmpty()) {
-            put(
-                    row,
-                    "ports",
-                    routes.stream()
-                            .map(route -> ListenPort.of(route) + (application.isUdp() ? "" : "/tcp"))
-                            .distinct());
-        }
-        put(
-                row,
-                "machines",
-                application.endpoints().stream()
-                        .map(EndpointStatus::machine)
-                        .filter(name -> !name.isEmpty())
-                        .distinct()
-                        .limit(MAX_MACHINES));
+        List<String> ports = routes.stream()
+                .map(route -> ListenPort.of(route) + (application.isUdp() ? "" : "/tcp"))
+                .distinct()
+                .toList();
+        List<String> machines = application.endpoints().stream()
+                .map(EndpointStatus::machine)
+                .filter(name -> !name.isEmpty())
+                .distinct()
+                .limit(MAX_MACHINES)
+                .toList();
         List<FilterSpec> inForce = filters.getOrDefault(application.name(), List.of());
-        protection(
+        Restrictions restrictions = protection(
                 // No request gets past an unconditional response.
                 inForce.stream()
                         .takeWhile(filter -> !(filter instanceof RespondSpec))
                         .toList(),
-                routes.stream().map(Route::host).distinct().toList(),
-                row);
-        for (FilterSpec filter : inForce) {
-            if (filter instanceof RespondSpec respond && !respond.location().isEmpty() && !row.has("redirect")) {
-                row.put("redirect", respond.location());
-            }
-        }
-        shared.application(application.name()).maintenance(Instant.now()).ifPresent(closed -> {
-            ObjectNode maintenance = row.putObject("maintenance").put("message", closed.message());
-            closed.until().ifPresent(end -> maintenance.put("until", end.toString()));
-        });
-    }
-
-    private static void put(ObjectNode row, String field, Stream<String> texts) {
-        texts.forEach(text -> row.withArray(field).add(text));
+                routes.stream().map(Route::host).distinct().toList());
+        Optional<String> redirect = inForce.stream()
+                .map(filter -> filter instanceof RespondSpec respond ? respond.location() : "")
+                .filter(location -> !location.isEmpty())
+                .findFirst();
+        return new Description(
+                urls.size(),
+                urls.stream().limit(maxUrls).toList(),
+                urls.isEmpty() ? ports : List.of(),
+                machines,
+                restrictions,
+                redirect,
+                shared.application(application.name())
+                        .maintenance(Instant.now())
+                        .map(closed -> new Closed(closed.message(), closed.until())));
     }
 
     /** Returns the URL for a route, or empty for a wildcard or raw TCP route. */
@@ -112,7 +122,7 @@ final class ApplicationAccess {
         return Optional.of(new Route(Route.Kind.HTTP, route.port(), route.host(), path).url(secure));
     }
 
-    private static void protection(List<FilterSpec> filters, List<String> hosts, ObjectNode row) {
+    private static Restrictions protection(List<FilterSpec> filters, List<String> hosts) {
         Set<String> some = new HashSet<>();
         Map<String, Set<String>> wholeHosts = new HashMap<>();
         for (FilterSpec filter : filters) {
@@ -125,13 +135,12 @@ final class ApplicationAccess {
                 }
             }
         }
-        put(row, "protection", KINDS.stream().filter(some::contains));
-        put(
-                row,
-                "partly",
-                KINDS.stream()
-                        .filter(kind -> some.contains(kind)
-                                && !wholeHosts.getOrDefault(kind, Set.of()).containsAll(hosts)));
+        List<String> kinds = KINDS.stream().filter(some::contains).toList();
+        return new Restrictions(
+                kinds,
+                kinds.stream()
+                        .filter(kind -> !wholeHosts.getOrDefault(kind, Set.of()).containsAll(hosts))
+                        .toList());
     }
 
     private static boolean appliesToWholeHosts(FilterSpec filter) {

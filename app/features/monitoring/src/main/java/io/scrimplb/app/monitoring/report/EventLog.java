@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.io.Json;
 import java.io.IOException;
@@ -35,7 +35,33 @@ public final class EventLog {
     /** The earliest believable date. Anything earlier means that the system clock is not set yet. */
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
-    private record Entry(Instant time, ClusterEvent event) {}
+    private record Entry(Instant time, ClusterEvent event) {
+        Listed toListed() {
+            ClusterEvent.Target target = event.target();
+            return new Listed(
+                    time,
+                    event.severity(),
+                    event.kind(),
+                    target.object(),
+                    target.label(),
+                    target.application(),
+                    target.machine(),
+                    event.message(),
+                    event.revision());
+        }
+    }
+
+    /** An event as the API lists it. */
+    record Listed(
+            Instant time,
+            ClusterEvent.Severity severity,
+            String kind,
+            String object,
+            String label,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String application,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String machine,
+            String message,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String revision) {}
 
     private final Clock clock;
     private final Deque<Entry> entries = new ArrayDeque<>();
@@ -133,11 +159,8 @@ public final class EventLog {
         List<Entry> found = entries.stream()
                 .filter(entry -> entry.time.isAfter(wanted.since()) && wanted.isAbout(entry.event.target()))
                 .toList();
-        ArrayNode list = JsonNodeFactory.instance.arrayNode();
-        for (Entry entry : found.subList(Math.max(0, found.size() - wanted.limit()), found.size())) {
-            entry.event.writeTo(list.addObject().put("time", entry.time.toString()));
-        }
-        return list;
+        return Entries.write(
+                found.stream().skip(Math.max(0, found.size() - wanted.limit())).map(Entry::toListed));
     }
 
     synchronized void write(HistoryFile.Output out) throws IOException {

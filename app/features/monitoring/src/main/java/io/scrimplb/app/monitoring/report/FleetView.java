@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
@@ -31,6 +31,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -53,7 +55,19 @@ public final class FleetView implements Feature {
     /** Maximum number of cached queries. */
     private static final int MAX_CACHED = 64;
 
-    private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
+    /** Tells when the load balancers were asked, and which of them responded. */
+    private record Coverage(Instant at, Set<String> answered, List<String> unanswered) {}
+
+    /** @param share the load balancer's part of all requests, from 0 to 1 */
+    private record BalancerEntry(
+            String name,
+            String id,
+            String address,
+            String state,
+            boolean self,
+            boolean answered,
+            @JsonUnwrapped Optional<ProcessEntry> process,
+            Optional<Double> share) {}
 
     /**
      * The cached result of one query. Concurrent identical queries wait on this entry's lock and share the result. The
@@ -109,7 +123,7 @@ public final class FleetView implements Feature {
             case EVENTS -> events.since(argument);
             case REQUESTS -> Entries.write(local.requests(argument));
             case LOG -> Entries.write(local.log(LogQuery.parse(argument)));
-            case HISTORY -> history.read(HistoryQuery.parse(argument));
+            case HISTORY -> Entries.write(history.read(HistoryQuery.parse(argument)).stream());
             case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
             case USAGE -> usage.days(argument);
         };
@@ -236,23 +250,19 @@ public final class FleetView implements Feature {
             }
         });
         byName.putAll(others);
-        ObjectNode merged = JSON.objectNode();
-        merged.put("at", now.toString());
-        ArrayNode answered = merged.putArray("answered");
-        byName.keySet().forEach(answered::add);
-        ArrayNode unanswered = merged.putArray("unanswered");
-        silent.stream()
+        List<String> unanswered = silent.stream()
                 .map(member -> names.getOrDefault(member.id(), member.name()))
                 .sorted()
-                .forEach(unanswered::add);
+                .toList();
+        ObjectNode merged = Json.tree(new Coverage(now, byName.keySet(), unanswered));
         ArrayNode list = merged.putArray(part.label());
         switch (part) {
             case APPLICATIONS -> list.addAll(Entries.write(ApplicationMerge.merge(byName)));
             case LOAD_BALANCERS -> loadBalancers(byName, list);
-            case EVENTS -> EventMerge.merge(byName, argument).forEach(list::add);
+            case EVENTS -> list.addAll(Entries.write(EventMerge.merge(byName, argument).stream()));
             case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
             case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
-            case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
+            case HISTORY -> list.add(Json.tree(HistoryMerge.merge(HistoryQuery.parse(argument), byName)));
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
             case PROBLEMS ->
@@ -356,20 +366,17 @@ public final class FleetView implements Feature {
         List<MemberStatus> members = new ArrayList<>(local.status().members());
         members.removeIf(member -> !member.isJoinedLoadBalancer());
         for (MemberStatus member : members) {
-            ObjectNode entry = list.addObject();
-            entry.put("name", member.handle());
-            entry.put("id", member.id());
-            entry.put("address", AddressText.of(member.address()));
-            entry.put("state", member.condition().label());
-            entry.put("self", member.self());
-            entry.put("answered", byName.containsKey(member.handle()));
-            ProcessEntry process = processes.get(member.handle());
-            if (process != null) {
-                entry.setAll(Json.tree(process.forClient()));
-                entry.put(
-                        "share",
-                        all == 0 ? 0 : TrafficStats.rounded(process.figures().requestsPerSecond() / all));
-            }
+            Optional<ProcessEntry> process = Optional.ofNullable(processes.get(member.handle()));
+            list.add(Json.tree(new BalancerEntry(
+                    member.handle(),
+                    member.id(),
+                    AddressText.of(member.address()),
+                    member.condition().label(),
+                    member.self(),
+                    byName.containsKey(member.handle()),
+                    process.map(ProcessEntry::forClient),
+                    process.map(entry ->
+                            all == 0 ? 0 : TrafficStats.rounded(entry.figures().requestsPerSecond() / all)))));
         }
     }
 

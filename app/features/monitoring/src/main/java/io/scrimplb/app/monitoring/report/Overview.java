@@ -9,6 +9,7 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -92,7 +93,7 @@ public final class Overview {
         var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.copyOf(names));
         for (ApplicationStatus application : page) {
             row(entries, application.name(), byApplication).ifPresent(row -> {
-                access.describe(application, URLS_OF_ROW, row);
+                row.setAll(Json.tree(access.describe(application, URLS_OF_ROW)));
                 rows.add(row);
             });
         }
@@ -112,7 +113,7 @@ public final class Overview {
             var access = new ApplicationAccess(status.listeners(), spec.get(), shared.get(), Set.of(name));
             status.applications().stream()
                     .filter(application -> application.name().equals(name))
-                    .forEach(application -> access.describe(application, URLS_OF_ONE, row));
+                    .forEach(application -> row.setAll(Json.tree(access.describe(application, URLS_OF_ONE))));
             answer.setAll(row);
             return answer;
         });

@@ -1,7 +1,5 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
@@ -17,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -31,13 +30,6 @@ import java.util.stream.Stream;
  * first has traffic, if there is room.
  */
 public final class TrafficHistory {
-    static final String REQUESTS = "requests-per-second";
-    static final String LATENCIES = "latencies";
-
-    /**
-     * The name of the JSON field that holds the time of a chart's last point. The unit is chart steps since the epoch.
-     */
-    static final String LAST = "last";
 
     /** Memory limit for all application charts, which is enough for about 300 applications. */
     private static final long MAX_BYTES = 8 << 20;
@@ -261,14 +253,11 @@ public final class TrafficHistory {
     }
 
     /** Returns the requested series in the format that {@link HistoryMerge} expects. */
-    synchronized ArrayNode read(HistoryQuery query) {
-        ArrayNode list = JsonNodeFactory.instance.arrayNode();
+    synchronized Optional<TrafficSeries.Points> read(HistoryQuery query) {
         int last = query.span().stepAt(lastSample == 0 ? clock.instant().getEpochSecond() : lastSample);
         History found = query.scope() == HistoryQuery.Scope.APPLICATION ? applications.get(query.name()) : total;
-        if (found != null) {
-            found.series.get(query.span().ordinal()).writeTo(list.addObject().put(LAST, last), last);
-        }
-        return list;
+        return Optional.ofNullable(found)
+                .map(history -> history.series.get(query.span().ordinal()).points(last));
     }
 
     /** Writes the charts in order of importance until the file is full. */

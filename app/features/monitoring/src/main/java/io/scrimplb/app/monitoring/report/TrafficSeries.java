@@ -1,38 +1,61 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The data points of one traffic chart, stored in a ring buffer. The chart's {@link HistorySpan} is divided into equal
  * steps, and each point is the average over one step. Not thread-safe.
  */
 final class TrafficSeries {
-    /** The names of the values in each point, in the order that {@link #add} expects. */
-    static final List<String> FIELDS =
-            List.of(TrafficHistory.REQUESTS, "errors-per-second", "bytes-per-second", "in-flight");
+    /** The number of values in each point. {@link #add} expects them in the order of {@link Points}. */
+    private static final int FIELDS = 4;
 
     /**
      * Estimated heap size of one series: the arrays that hold the chart points, plus the latency histogram of the
      * newest point.
      */
-    static final int BYTES = HistorySpan.POINTS * (4 + 2 + 4 * FIELDS.size() + LatencySketch.BYTES)
+    static final int BYTES = HistorySpan.POINTS * (4 + 2 + 4 * FIELDS + LatencySketch.BYTES)
             + LatencyDistribution.BUCKETS * 8
             + 4 * 16
             + 48;
 
     /**
-     * The JSON field that lists the number of sampled seconds in each time step. The first step and the current step
-     * are only partly sampled.
+     * The points that a load balancer sends to another, oldest first. A step without samples is empty.
+     *
+     * @param last the time of the last point, in steps since the epoch
+     * @param observedSeconds the sampled time in each step. The first step and the current step are only partly sampled
+     * @param latencies a {@link LatencySketch} for each step
      */
-    static final String OBSERVED = "observed-seconds";
+    record Points(
+            int last,
+            List<Optional<Double>> requestsPerSecond,
+            List<Optional<Double>> errorsPerSecond,
+            List<Optional<Double>> bytesPerSecond,
+            List<Optional<Double>> inFlight,
+            List<Integer> observedSeconds,
+            byte[] latencies) {
+        Points {
+            if (Stream.of(requestsPerSecond, errorsPerSecond, bytesPerSecond, inFlight, observedSeconds)
+                    .anyMatch(values -> values.size() != HistorySpan.POINTS)) {
+                throw new IllegalArgumentException("wrong number of points");
+            }
+        }
+
+        /** Returns the position of a time step in the lists, or -1 if the step is out of range. */
+        int indexOf(int step) {
+            int index = step - (last - HistorySpan.POINTS + 1);
+            return index < 0 || index >= HistorySpan.POINTS ? -1 : index;
+        }
+    }
 
     private static final int NONE = -1;
 
@@ -42,7 +65,7 @@ final class TrafficSeries {
     private final int[] steps = new int[HistorySpan.POINTS];
 
     private final short[] samples = new short[HistorySpan.POINTS];
-    private final float[] means = new float[HistorySpan.POINTS * FIELDS.size()];
+    private final float[] means = new float[HistorySpan.POINTS * FIELDS];
     private final byte[] sketches = new byte[HistorySpan.POINTS * LatencySketch.BYTES];
     private int current = NONE;
     private LatencyDistribution latencies = new LatencyDistribution();
@@ -85,31 +108,29 @@ final class TrafficSeries {
         return Math.round(value * precision) / precision;
     }
 
-    /**
-     * Writes all points as JSON, to be sent to another load balancer. Time steps without samples are written as {@code
-     * null}.
-     *
-     * @param last the number of the last time step to write
-     */
-    void writeTo(ObjectNode entry, int last) {
-        List<ArrayNode> lists = FIELDS.stream().map(entry::putArray).toList();
-        ArrayNode observed = entry.putArray(OBSERVED);
+    /** @param last the number of the last time step to return */
+    Points points(int last) {
+        List<Integer> observed = new ArrayList<>();
         byte[] ordered = new byte[sketches.length];
         int first = last - HistorySpan.POINTS + 1;
         for (int i = 0; i < HistorySpan.POINTS; i++) {
             int slot = slot(first + i);
-            observed.add(steps[slot] == first + i ? samples[slot] * HistorySpan.QUARTER.stepSeconds() : 0);
-            if (steps[slot] != first + i) {
-                lists.forEach(ArrayNode::addNull);
-                continue;
+            boolean sampled = steps[slot] == first + i;
+            observed.add(sampled ? samples[slot] * HistorySpan.QUARTER.stepSeconds() : 0);
+            if (sampled) {
+                System.arraycopy(
+                        sketches, slot * LatencySketch.BYTES, ordered, i * LatencySketch.BYTES, LatencySketch.BYTES);
             }
-            for (int field = 0; field < lists.size(); field++) {
-                lists.get(field).add(rounded(means[slot * lists.size() + field]));
-            }
-            System.arraycopy(
-                    sketches, slot * LatencySketch.BYTES, ordered, i * LatencySketch.BYTES, LatencySketch.BYTES);
         }
-        entry.put(TrafficHistory.LATENCIES, Base64.getEncoder().encodeToString(ordered));
+        return new Points(last, means(0, first), means(1, first), means(2, first), means(3, first), observed, ordered);
+    }
+
+    private List<Optional<Double>> means(int field, int first) {
+        return IntStream.range(first, first + HistorySpan.POINTS)
+                .mapToObj(step -> steps[slot(step)] == step
+                        ? Optional.of(rounded(means[slot(step) * FIELDS + field]))
+                        : Optional.<Double>empty())
+                .toList();
     }
 
     void write(DataOutputStream out) throws IOException {
@@ -144,9 +165,8 @@ final class TrafficSeries {
         in.readFully(sketches);
         // Rebuild the latency histogram from the saved percentiles, giving each request a weight of 10. Since addTo()
         // multiplies its argument by 1,000, we pass requests / 100.
-        double requests = (double) means[slot(current) * FIELDS.size()]
-                * samples[slot(current)]
-                * HistorySpan.QUARTER.stepSeconds();
+        double requests =
+                (double) means[slot(current) * FIELDS] * samples[slot(current)] * HistorySpan.QUARTER.stepSeconds();
         LatencySketch.addTo(latencies, sketches, slot(current) * LatencySketch.BYTES, requests / 100);
     }
 }

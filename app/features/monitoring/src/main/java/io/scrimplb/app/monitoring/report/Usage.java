@@ -1,7 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Exact traffic counts and availability of an application over a period.
@@ -10,6 +11,7 @@ import io.scrimplb.proxy.telemetry.ApplicationCounters;
  * @param downSeconds the time without a usable endpoint. In a cluster with a single load balancer, the application also
  *     counts as down while that load balancer is not running
  */
+@JsonFormat(shape = JsonFormat.Shape.ARRAY)
 record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSeconds, long downSeconds) {
     static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0);
     static final int FIELDS = 6;
@@ -72,17 +74,18 @@ record Usage(long requests, long errors, long bytesIn, long bytesOut, long upSec
                 known - up);
     }
 
-    /** Writes the figures for an API response. Availability is rounded down, so that 1 means no downtime at all. */
-    ObjectNode writeTo(ObjectNode entry) {
-        entry.put("requests", requests)
-                .put("errors", errors)
-                .put("bytes-in", bytesIn)
-                .put("bytes-out", bytesOut);
+    /** The figures in an API response. Availability is rounded down, so that 1 means no downtime at all. */
+    record Shown(
+            long requests,
+            long errors,
+            long bytesIn,
+            long bytesOut,
+            @Nullable Double availability) {}
+
+    Shown shown() {
         long known = upSeconds + downSeconds;
-        if (known > 0) {
-            long parts = upSeconds * AVAILABILITY_PRECISION / known;
-            entry.put("availability", (double) parts / AVAILABILITY_PRECISION);
-        }
-        return entry;
+        Double availability =
+                known > 0 ? (double) (upSeconds * AVAILABILITY_PRECISION / known) / AVAILABILITY_PRECISION : null;
+        return new Shown(requests, errors, bytesIn, bytesOut, availability);
     }
 }

@@ -1,25 +1,23 @@
 package io.scrimplb.app.monitoring.report;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Builds this load balancer's {@link FleetPart#OVERVIEW} and {@link FleetPart#USAGE} reports. Also merges the reports
@@ -30,13 +28,24 @@ final class UsageReports {
     static final int MAX_ENDPOINTS = 10;
 
     /**
-     * The JSON field in which load balancers exchange {@link Usage} figures. The value is an array with one element per
-     * time interval, and null marks an interval without data. The field is not exposed to API clients.
+     * The usage that a load balancer sends to another, beside the fields of an application or of the total traffic.
+     *
+     * @param changed the time of the newest event
      */
-    private static final String STEPS = "steps";
+    private record Report(List<Optional<Usage>> steps, Optional<Instant> lastRequest, Optional<Instant> changed) {}
 
-    private static final String LAST_REQUEST = "last-request";
-    private static final String CHANGED = "changed";
+    private record Summary(Totals totals, Optional<Instant> changed) {}
+
+    private record Totals(
+            @JsonUnwrapped Usage.Shown usage, @JsonUnwrapped TrafficFigures recent) {}
+
+    private record Row(
+            @JsonUnwrapped ApplicationEntry application,
+            Usage.Shown total,
+            List<Optional<Long>> trend,
+            Optional<Instant> lastRequest) {}
+
+    private record Day(String date, @JsonUnwrapped Optional<Usage.Shown> usage) {}
 
     private final LocalReport local;
     private final TrafficHistory history;
@@ -54,30 +63,21 @@ final class UsageReports {
         Stream<ApplicationEntry> applications = query.whole()
                 ? local.applications(local.status(), names::contains, Integer.MAX_VALUE)
                 : local.applications(local.recentStatus(), names::contains, LocalReport.MAX_DOMAINS);
-        ArrayNode entries = writeRows(applications, query);
-        for (JsonNode node : entries) {
-            ObjectNode entry = (ObjectNode) node;
-            String name = entry.path("name").asText();
-            writeSteps(name, query.span(), entry);
-            long last = history.ledger().lastRequestMillis(name);
-            if (last > 0) {
-                entry.put(
-                        LAST_REQUEST,
-                        Instant.ofEpochMilli(last)
-                                .truncatedTo(ChronoUnit.SECONDS)
-                                .toString());
-            }
-        }
-        ObjectNode all = entries.insertObject(0);
-        writeSteps(UsageLedger.TOTAL, query.span(), all);
-        all.setAll(Json.tree(TrafficFigures.forMerging(history.recent())));
-        events.changed().ifPresent(time -> all.put(CHANGED, time.toString()));
+        ArrayNode entries = Json.array();
+        var total = new Report(steps(UsageLedger.TOTAL, query.span()), Optional.empty(), events.changed());
+        entries.add(Json.tree(total).<JsonNode>setAll(Json.tree(TrafficFigures.forMerging(history.recent()))));
+        applications.forEachOrdered(application -> {
+            Optional<Instant> lastRequest = Optional.of(history.ledger().lastRequestMillis(application.name()))
+                    .filter(millis -> millis > 0)
+                    .map(millis -> Instant.ofEpochMilli(millis).truncatedTo(ChronoUnit.SECONDS));
+            var report = new Report(steps(application.name(), query.span()), lastRequest, Optional.empty());
+            entries.add(Json.tree(report).<JsonNode>setAll(Json.tree(limited(application, query))));
+        });
         return entries;
     }
 
-    private static ArrayNode writeRows(Stream<ApplicationEntry> applications, OverviewQuery query) {
-        int limit = query.whole() ? Integer.MAX_VALUE : MAX_ENDPOINTS;
-        return Entries.write(applications.map(application -> application.withEndpointLimit(limit)));
+    private static ApplicationEntry limited(ApplicationEntry application, OverviewQuery query) {
+        return application.withEndpointLimit(query.whole() ? Integer.MAX_VALUE : MAX_ENDPOINTS);
     }
 
     /**
@@ -86,101 +86,71 @@ final class UsageReports {
      * @param application the application name, or empty for all traffic
      */
     ArrayNode days(String application) {
-        ArrayNode entries = JsonNodeFactory.instance.arrayNode();
-        writeSteps(application, HistorySpan.MONTH, entries.addObject());
-        return entries;
+        return Entries.write(
+                Stream.of(new Report(steps(application, HistorySpan.MONTH), Optional.empty(), Optional.empty())));
     }
 
-    private void writeSteps(String name, HistorySpan span, ObjectNode entry) {
-        ArrayNode steps = entry.putArray(STEPS);
-        for (Usage usage : history.ledger().read(name, span, history.clock().millis())) {
-            if (usage == null) {
-                steps.addNull();
-            } else {
-                Arrays.stream(usage.toArray()).forEach(steps.addArray()::add);
-            }
-        }
+    private List<Optional<Usage>> steps(String name, HistorySpan span) {
+        return history.ledger().read(name, span, history.clock().millis()).stream()
+                .map(Optional::ofNullable)
+                .toList();
     }
 
-    /**
-     * Combines the usage reported by several load balancers into one value per time step. An element is null if no load
-     * balancer has data for that step.
-     */
-    private static @Nullable Usage[] mergeSteps(List<JsonNode> entries, HistorySpan span) {
-        @Nullable Usage[] merged = new Usage[span.usageSteps()];
-        long[] numbers = new long[Usage.FIELDS];
-        for (JsonNode entry : entries) {
-            for (int i = 0; i < merged.length; i++) {
-                JsonNode step = entry.path(STEPS).path(i);
-                if (step.isArray()) {
-                    Arrays.setAll(numbers, field -> step.path(field).asLong());
-                    merged[i] = Usage.of(numbers, 0).beside(Objects.requireNonNullElse(merged[i], Usage.NONE));
-                }
-            }
-        }
-        return merged;
+    /** Combines the reports of several load balancers. A step is empty if none of them has data for it. */
+    private static List<Optional<Usage>> mergeSteps(List<Report> reports, HistorySpan span) {
+        return IntStream.range(0, span.usageSteps())
+                .mapToObj(step -> reports.stream()
+                        .filter(report -> step < report.steps.size())
+                        .flatMap(report -> report.steps.get(step).stream())
+                        .reduce(Usage::beside))
+                .toList();
     }
 
-    private static Usage sum(@Nullable Usage[] steps) {
-        Usage sum = Usage.NONE;
-        for (Usage step : steps) {
-            sum = step == null ? sum : sum.plus(step);
-        }
-        return sum;
+    private static Usage.Shown sum(List<Optional<Usage>> steps) {
+        return steps.stream()
+                .flatMap(Optional::stream)
+                .reduce(Usage.NONE, Usage::plus)
+                .shown();
     }
 
-    private static Optional<String> latest(List<JsonNode> entries, String field) {
-        return entries.stream()
-                .filter(entry -> entry.has(field))
-                .map(entry -> Instant.parse(entry.path(field).asText()))
-                .max(Comparator.naturalOrder())
-                .map(Instant::toString);
+    private static Optional<Instant> latest(List<Report> reports, Function<Report, Optional<Instant>> time) {
+        return reports.stream().map(time).flatMap(Optional::stream).max(Comparator.naturalOrder());
     }
 
     /** @param list receives the result: one summary entry, and then the applications sorted by name */
     static void mergeOverview(OverviewQuery query, Map<String, ArrayNode> byName, ArrayNode list) {
         List<JsonNode> summaries = new ArrayList<>();
-        Map<String, List<JsonNode>> reports = new HashMap<>();
+        Map<String, List<JsonNode>> byApplication = new HashMap<>();
         byName.values().forEach(entries -> {
             summaries.add(entries.remove(0));
-            entries.forEach(entry -> reports.computeIfAbsent(entry.path("name").asText(), first -> new ArrayList<>())
+            entries.forEach(entry -> byApplication
+                    .computeIfAbsent(entry.path("name").asText(), first -> new ArrayList<>())
                     .add(entry));
         });
-        list.addAll(writeRows(ApplicationMerge.merge(byName), query));
-        for (JsonNode node : list) {
-            ObjectNode row = (ObjectNode) node;
-            List<JsonNode> reported = reports.getOrDefault(row.path("name").asText(), List.of());
-            @Nullable Usage[] steps = mergeSteps(reported, query.span());
-            sum(steps).writeTo(row.putObject("total"));
-            ArrayNode trend = row.putArray("trend");
-            for (Usage step : steps) {
-                if (step == null) {
-                    trend.addNull();
-                } else {
-                    trend.add(step.requests());
-                }
-            }
-            latest(reported, LAST_REQUEST).ifPresent(time -> row.put(LAST_REQUEST, time));
-        }
-        ObjectNode all = list.insertObject(0);
-        ObjectNode totals = sum(mergeSteps(summaries, query.span())).writeTo(all.putObject("totals"));
-        totals.setAll(Json.tree(TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class))));
-        latest(summaries, CHANGED).ifPresent(time -> all.put(CHANGED, time));
+        List<Report> all = Entries.read(summaries, Report.class);
+        var totals = new Totals(
+                sum(mergeSteps(all, query.span())), TrafficFigures.sum(Entries.read(summaries, TrafficFigures.class)));
+        list.add(Json.tree(new Summary(totals, latest(all, Report::changed))));
+        list.addAll(Entries.write(ApplicationMerge.merge(byName).map(application -> {
+            List<Report> reports =
+                    Entries.read(byApplication.getOrDefault(application.name(), List.of()), Report.class);
+            List<Optional<Usage>> steps = mergeSteps(reports, query.span());
+            List<Optional<Long>> trend =
+                    steps.stream().map(step -> step.map(Usage::requests)).toList();
+            return new Row(limited(application, query), sum(steps), trend, latest(reports, Report::lastRequest));
+        })));
     }
 
     /** @param list receives one entry per day, oldest first */
     void mergeDays(Map<String, ArrayNode> byName, ArrayNode list) {
-        @Nullable
-        Usage[] days = mergeSteps(
-                byName.values().stream().map(entries -> entries.path(0)).toList(), HistorySpan.MONTH);
-        long first = HistorySpan.MONTH.usageStepAt(history.clock().millis()) - days.length + 1;
-        for (int i = 0; i < days.length; i++) {
-            ObjectNode entry =
-                    list.addObject().put("date", LocalDate.ofEpochDay(first + i).toString());
-            Usage day = days[i];
-            if (day != null) {
-                day.writeTo(entry);
-            }
+        List<Report> reports = byName.values().stream()
+                .flatMap(entries -> Entries.read(entries, Report.class).stream())
+                .toList();
+        List<Optional<Usage>> days = mergeSteps(reports, HistorySpan.MONTH);
+        long first = HistorySpan.MONTH.usageStepAt(history.clock().millis()) - days.size() + 1;
+        for (int i = 0; i < days.size(); i++) {
+            list.add(Json.tree(new Day(
+                    LocalDate.ofEpochDay(first + i).toString(), days.get(i).map(Usage::shown))));
         }
     }
 }

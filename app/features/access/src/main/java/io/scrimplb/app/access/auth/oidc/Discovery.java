@@ -1,14 +1,15 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.http.MessageExcerpt;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -36,51 +37,58 @@ public record Discovery(
         List<String> scopes,
         boolean postsSecret,
         boolean sendsIssuer) {
+    /** The fields that we use, as the provider sends them. */
+    @Json.EmptyIfMissing
+    @JsonNaming(SnakeCaseStrategy.class)
+    record Document(
+            String issuer,
+            String authorizationEndpoint,
+            String tokenEndpoint,
+            String jwksUri,
+            String userinfoEndpoint,
+            String endSessionEndpoint,
+            List<String> scopesSupported,
+            List<String> tokenEndpointAuthMethodsSupported,
+            boolean authorizationResponseIssParameterSupported) {}
 
     static URI location(URI issuer) {
         return URI.create(withoutSlash(issuer.toString()) + "/.well-known/openid-configuration");
     }
 
-    static Discovery of(JsonNode document, URI configured) throws IOException {
-        String issuer = document.path("issuer").asText();
+    static Discovery of(Document document, URI configured) throws IOException {
+        String issuer = document.issuer();
         if (!withoutSlash(issuer).equals(withoutSlash(configured.toString()))) {
             throw new IOException("the provider reports its issuer as \"" + MessageExcerpt.ofText(issuer)
                     + "\", which differs from the configured issuer; set 'issuer' to that value");
         }
-        List<String> methods = texts(document.path("token_endpoint_auth_methods_supported"));
+        List<String> methods = document.tokenEndpointAuthMethodsSupported();
         return new Discovery(
                 issuer,
-                url(document, "authorization_endpoint", configured),
-                url(document, "token_endpoint", configured),
-                url(document, "jwks_uri", configured),
-                optionalUrl(document, "userinfo_endpoint", configured),
-                optionalUrl(document, "end_session_endpoint", configured),
-                texts(document.path("scopes_supported")),
+                url(document.authorizationEndpoint(), "authorization_endpoint", configured),
+                url(document.tokenEndpoint(), "token_endpoint", configured),
+                url(document.jwksUri(), "jwks_uri", configured),
+                optionalUrl(document.userinfoEndpoint(), "userinfo_endpoint", configured),
+                optionalUrl(document.endSessionEndpoint(), "end_session_endpoint", configured),
+                document.scopesSupported(),
                 methods.contains("client_secret_post") && !methods.contains("client_secret_basic"),
-                document.path("authorization_response_iss_parameter_supported").asBoolean());
+                document.authorizationResponseIssParameterSupported());
     }
 
     private static String withoutSlash(String url) {
         return url.replaceFirst("/$", "");
     }
 
-    private static List<String> texts(JsonNode array) {
-        List<String> all = new ArrayList<>();
-        array.forEach(one -> all.add(one.asText()));
-        return List.copyOf(all);
-    }
-
-    private static Optional<URI> optionalUrl(JsonNode document, String name, URI issuer) throws IOException {
-        return document.path(name).asText("").isEmpty() ? Optional.empty() : Optional.of(url(document, name, issuer));
+    private static Optional<URI> optionalUrl(String text, String name, URI issuer) throws IOException {
+        return text.isEmpty() ? Optional.empty() : Optional.of(url(text, name, issuer));
     }
 
     /**
      * Reads a URL from the provider's discovery document. Plain HTTP is allowed only if both the URL and the provider
      * are on loopback addresses. This keeps a remote provider from directing requests at local HTTP services.
      */
-    private static URI url(JsonNode document, String name, URI issuer) throws IOException {
+    private static URI url(String text, String name, URI issuer) throws IOException {
         try {
-            URI url = new URI(new URI(document.path(name).asText()).toASCIIString());
+            URI url = new URI(new URI(text).toASCIIString());
             boolean local = "http".equals(url.getScheme())
                     && LoginConfig.Oidc.isLoopback(url)
                     && LoginConfig.Oidc.isLoopback(issuer);

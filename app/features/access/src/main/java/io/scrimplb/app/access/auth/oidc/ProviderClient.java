@@ -1,7 +1,10 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PemException;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends blocking HTTP requests to a provider. {@link IOException} messages are meant for the operator and never contain
@@ -29,6 +33,10 @@ import javax.net.ssl.SSLException;
 final class ProviderClient {
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
+    @Json.EmptyIfMissing
+    @JsonNaming(SnakeCaseStrategy.class)
+    private record Tokens(@Nullable String idToken, String accessToken) {}
 
     private final LoginConfig.Oidc config;
     private final IdTokenValidator validator;
@@ -51,7 +59,9 @@ final class ProviderClient {
     }
 
     Discovery discover() throws IOException {
-        return Discovery.of(get(HttpRequest.newBuilder(Discovery.location(config.issuer()))), config.issuer());
+        return Discovery.of(
+                get(HttpRequest.newBuilder(Discovery.location(config.issuer())), Discovery.Document.class),
+                config.issuer());
     }
 
     /**
@@ -73,21 +83,23 @@ final class ProviderClient {
         if (reply.status() == 400 || new String(reply.body(), StandardCharsets.UTF_8).contains("\"invalid_grant\"")) {
             return Optional.empty();
         }
-        JsonNode tokens = object(request, reply);
-        if (!tokens.path("id_token").isTextual()) {
+        Tokens tokens = read(request, reply, Tokens.class);
+        if (tokens.idToken() == null) {
             throw new IOException("the provider sent no ID token; enable the 'openid' scope at the provider");
         }
         JsonNode claims = validator.claims(
-                tokens.path("id_token").asText(),
+                tokens.idToken(),
                 provider.issuer(),
-                () -> get(HttpRequest.newBuilder(provider.keys())));
+                () -> get(HttpRequest.newBuilder(provider.keys()), ObjectNode.class));
         if (!claims.path("nonce").asText().equals(attempt.nonce())) {
             return Optional.empty();
         }
         JsonNode info = MissingNode.getInstance();
-        String access = tokens.path("access_token").asText();
+        String access = tokens.accessToken();
         if (!User.isComplete(claims) && provider.userinfo().isPresent() && access.matches("[!-~]+")) {
-            info = get(HttpRequest.newBuilder(provider.userinfo().get()).header("Authorization", "Bearer " + access));
+            info = get(
+                    HttpRequest.newBuilder(provider.userinfo().get()).header("Authorization", "Bearer " + access),
+                    ObjectNode.class);
         }
         return Optional.of(User.of(claims, info));
     }
@@ -120,9 +132,9 @@ final class ProviderClient {
                 .build();
     }
 
-    private JsonNode get(HttpRequest.Builder builder) throws IOException {
+    private <T> T get(HttpRequest.Builder builder, Class<T> type) throws IOException {
         HttpRequest request = builder.header("Accept", "application/json").build();
-        return object(request, send(request));
+        return read(request, send(request), type);
     }
 
     private BoundedHttpClient.Reply send(HttpRequest request) throws IOException {
@@ -142,19 +154,16 @@ final class ProviderClient {
         }
     }
 
-    private JsonNode object(HttpRequest request, BoundedHttpClient.Reply reply) throws IOException {
+    private static <T> T read(HttpRequest request, BoundedHttpClient.Reply reply, Class<T> type) throws IOException {
         if (reply.status() != 200) {
             throw new IOException(request.uri() + " returned " + reply.status()
                     + "; check that the provider is running and that the issuer setting is correct");
         }
         try {
-            JsonNode document = Json.parse(reply.body());
-            if (document.isObject()) {
-                return document;
-            }
-        } catch (IOException notJson) {
-            // Discard the exception, because its message may contain a token.
+            return Json.read(reply.body(), type);
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    request.uri() + " did not return a JSON object of the expected form (" + e.getMessage() + ")");
         }
-        throw new IOException(request.uri() + " did not return a JSON object");
     }
 }

@@ -1,8 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
@@ -16,6 +17,19 @@ import java.util.List;
 final class DigitalOceanActuator implements Actuator {
     private static final int MAX_PAGES = 40;
 
+    @JsonNaming(SnakeCaseStrategy.class)
+    private record NewDroplet(
+            String name,
+            String region,
+            String size,
+            String userData,
+            JsonNode image,
+            List<String> tags,
+            List<JsonNode> sshKeys,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String vpcUuid) {}
+
+    private record Droplet(long id, String name, List<String> tags) {}
+
     private final JsonApi api;
     private final OrchestratorConfig.Server server;
 
@@ -26,40 +40,33 @@ final class DigitalOceanActuator implements Actuator {
 
     @Override
     public void add(MachineOrder order) throws IOException {
-        ObjectNode droplet = JsonNodeFactory.instance.objectNode();
-        droplet.put("name", order.name()).put("region", server.region()).put("size", server.size());
-        droplet.put("user_data", order.script()).set("image", MachineRequests.idOrName(server.image()));
-        droplet.putArray("tags").add(MachineRequests.MARK);
-        droplet.putArray("ssh_keys")
-                .addAll(server.sshKeys().stream().map(MachineRequests::idOrName).toList());
-        if (!server.network().isEmpty()) {
-            droplet.put("vpc_uuid", server.network());
-        }
+        var droplet = new NewDroplet(
+                order.name(),
+                server.region(),
+                server.size(),
+                order.script(),
+                MachineRequests.idOrName(server.image()),
+                List.of(MachineRequests.MARK),
+                server.sshKeys().stream().map(MachineRequests::idOrName).toList(),
+                server.network());
         MachineRequests.create(api, "/droplets", droplet);
     }
 
     @Override
     public void remove(String name, long term) throws IOException {
-        for (JsonNode droplet : marked()) {
-            boolean marked = droplet.path("tags")
-                    .valueStream()
-                    .anyMatch(tag -> tag.asText().equals(MachineRequests.MARK));
-            if (marked && droplet.path("name").asText().equals(name)) {
-                MachineRequests.delete(api, "/droplets", droplet);
+        for (Droplet droplet : marked()) {
+            if (droplet.tags().contains(MachineRequests.MARK) && droplet.name().equals(name)) {
+                MachineRequests.delete(api, "/droplets/" + droplet.id());
             }
         }
     }
 
-    private List<JsonNode> marked() throws IOException {
-        List<JsonNode> all = new ArrayList<>();
+    private List<Droplet> marked() throws IOException {
+        List<Droplet> all = new ArrayList<>();
         for (int page = 1; page <= MAX_PAGES; page++) {
             JsonNode answer =
                     api.send("GET", "/droplets?tag_name=" + MachineRequests.MARK + "&per_page=25&page=" + page, null);
-            if (!answer.path("droplets").isArray()) {
-                throw new IOException(
-                        "the response to GET /droplets does not contain a 'droplets' list; check the 'url' setting");
-            }
-            answer.path("droplets").forEach(all::add);
+            all.addAll(JsonApi.listIn(answer, "/droplets", "droplets", Droplet.class));
             if (!answer.at("/links/pages/next").isTextual()) {
                 return all;
             }

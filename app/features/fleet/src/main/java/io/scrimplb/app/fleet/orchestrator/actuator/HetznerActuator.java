@@ -1,14 +1,30 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
+import java.util.List;
+import java.util.Map;
 
 /** Manages servers through the Hetzner Cloud API v1 (docs.hetzner.cloud, "Servers"). */
 final class HetznerActuator implements Actuator {
+    @JsonNaming(SnakeCaseStrategy.class)
+    private record NewServer(
+            String name,
+            String location,
+            String serverType,
+            String userData,
+            JsonNode image,
+            Map<String, String> labels,
+            List<JsonNode> sshKeys,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<JsonNode> networks) {}
+
+    private record Listed(long id, String name, Map<String, String> labels) {}
+
     private final JsonApi api;
     private final OrchestratorConfig.Server server;
 
@@ -19,22 +35,23 @@ final class HetznerActuator implements Actuator {
 
     @Override
     public void add(MachineOrder order) throws IOException {
-        ObjectNode body = JsonNodeFactory.instance.objectNode();
-        body.put("name", order.name()).put("location", server.region()).put("server_type", server.size());
-        body.put("user_data", order.script()).set("image", MachineRequests.idOrName(server.image()));
-        body.putObject("labels").put(MachineRequests.MARK, "");
-        server.sshKeys().stream().map(MachineRequests::idOrName).forEach(body.putArray("ssh_keys")::add);
-        if (!server.network().isEmpty()) {
-            body.putArray("networks").add(MachineRequests.idOrName(server.network()));
-        }
+        var body = new NewServer(
+                order.name(),
+                server.region(),
+                server.size(),
+                order.script(),
+                MachineRequests.idOrName(server.image()),
+                Map.of(MachineRequests.MARK, ""),
+                server.sshKeys().stream().map(MachineRequests::idOrName).toList(),
+                server.network().isEmpty() ? List.of() : List.of(MachineRequests.idOrName(server.network())));
         MachineRequests.create(api, "/servers", body);
     }
 
     @Override
     public void remove(String name, long term) throws IOException {
-        for (JsonNode found : api.list("/servers?name=" + name, "servers")) {
-            if (found.path("name").asText().equals(name) && found.path("labels").has(MachineRequests.MARK)) {
-                MachineRequests.delete(api, "/servers", found);
+        for (Listed found : api.list("/servers?name=" + name, "servers", Listed.class)) {
+            if (found.name().equals(name) && found.labels().containsKey(MachineRequests.MARK)) {
+                MachineRequests.delete(api, "/servers/" + found.id());
             }
         }
     }

@@ -25,7 +25,7 @@ final class MachineRequests {
      * @throws OrderRejectedException if the machine was definitely not created. This is the case after a failure to
      *     connect, and after any 4xx status except 408 and 409
      */
-    static void create(JsonApi api, String path, JsonNode body) throws IOException {
+    static void create(JsonApi api, String path, Record body) throws IOException {
         try {
             api.send("POST", path, body);
         } catch (JsonApi.StatusException e) {
@@ -44,17 +44,10 @@ final class MachineRequests {
         }
     }
 
-    /**
-     * Asks the provider to delete a machine. Succeeds if the machine is already gone.
-     *
-     * @param machine an entry from the provider's list of machines
-     */
-    static void delete(JsonApi api, String collection, JsonNode machine) throws IOException {
-        if (!machine.path("id").isIntegralNumber()) {
-            throw new IOException("a machine in " + collection + " has no id; check the 'url' setting");
-        }
+    /** Asks the provider to delete a machine. Succeeds if the machine is already gone. */
+    static void delete(JsonApi api, String path) throws IOException {
         try {
-            api.send("DELETE", collection + "/" + machine.path("id").asLong(), null);
+            api.send("DELETE", path, null);
         } catch (JsonApi.StatusException e) {
             if (e.status() != 404) {
                 throw e;

@@ -1,12 +1,14 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.dnsprovider.JsonApi;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Posts each add or remove request to a webhook configured by the operator. */
 final class WebhookActuator implements Actuator {
+    private record Message(
+            String action, String name, long term, @Nullable String script) {}
+
     private final JsonApi api;
 
     WebhookActuator(JsonApi api) {
@@ -15,20 +17,11 @@ final class WebhookActuator implements Actuator {
 
     @Override
     public void add(MachineOrder order) throws IOException {
-        MachineRequests.create(
-                api, "", message("add", order.name(), order.term()).put("script", order.script()));
+        MachineRequests.create(api, "", new Message("add", order.name(), order.term(), order.script()));
     }
 
     @Override
     public void remove(String name, long term) throws IOException {
-        api.send("POST", "", message("remove", name, term));
-    }
-
-    private static ObjectNode message(String action, String name, long term) {
-        return JsonNodeFactory.instance
-                .objectNode()
-                .put("action", action)
-                .put("name", name)
-                .put("term", term);
+        api.send("POST", "", new Message("remove", name, term, null));
     }
 }

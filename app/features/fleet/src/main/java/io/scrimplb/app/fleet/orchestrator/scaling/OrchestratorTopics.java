@@ -1,11 +1,10 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.peers.Codec;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Question;
 import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -23,12 +22,8 @@ public final class OrchestratorTopics {
      */
     public static final String RETIRE = "orchestrator-retire";
 
-    private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-    private static final Codec<List<String>> STRINGS = Codec.of(JsonNode.class)
-            .map(
-                    texts -> JSON.arrayNode()
-                            .addAll(texts.stream().map(JSON::textNode).toList()),
-                    json -> json.valueStream().map(JsonNode::asText).toList());
+    private static final Codec<List<String>> STRINGS =
+            new Codec<>(Json::text, text -> Json.readList(Json.parse(text), String.class));
 
     /**
      * Signals that the sender is running an orchestrator.
