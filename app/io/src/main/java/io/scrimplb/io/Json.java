@@ -145,9 +145,15 @@ public final class Json {
         return bind(json, MAPPER.readerFor(type));
     }
 
-    /** Like {@link #read(JsonNode, Class)}, but refuses unknown fields. */
+    /** Like {@link #read(JsonNode, Class)}, but refuses unknown and null fields, which may have been meant as restrictions. */
     public static <T> T readExactly(JsonNode json, Class<T> type) {
-        return bind(json, MAPPER.readerFor(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+        T value = bind(json, MAPPER.readerFor(type).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+        json.forEachEntry((name, field) -> {
+            if (field.isNull()) {
+                throw new IllegalArgumentException(name + ": must not be null");
+            }
+        });
+        return value;
     }
 
     /** Like {@link #read(JsonNode, Class)}, for each element of an array. */

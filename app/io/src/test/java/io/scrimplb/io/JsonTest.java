@@ -240,7 +240,9 @@ class JsonTest {
     }
 
     @Test
-    void unknownFieldsCanBeRefused() {
+    void unknownAndNullFieldsCanBeRefused() {
+        assertThatThrownBy(() -> Json.readExactly(Json.object().putNull("name"), Counter.class))
+                .hasMessage("name: must not be null");
         assertThatThrownBy(() -> Json.readExactly(Json.object().put("cuont", 1), Counter.class))
                 .hasMessage("has an unknown field 'cuont'; use only count, name");
         assertThatThrownBy(() -> Json.readExactly(

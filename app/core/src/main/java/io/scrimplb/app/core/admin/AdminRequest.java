@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.admin;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -7,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * A complete request for a {@link Resource}.
@@ -56,11 +58,20 @@ public record AdminRequest(
     /**
      * Reads the body as a record. An empty body counts as an empty object.
      *
-     * @throws RequestRefusedException with status 400 if the body does not fit the record or has other fields
+     * @throws RequestRefusedException with status 400 if the body does not fit the record
      */
     public <T extends Record> T json(Class<T> type) throws RequestRefusedException {
+        return bind(json -> Json.read(json, type));
+    }
+
+    /** Like {@link #json}, but also refuses unknown and null fields. */
+    public <T extends Record> T exactJson(Class<T> type) throws RequestRefusedException {
+        return bind(json -> Json.readExactly(json, type));
+    }
+
+    private <T> T bind(Function<JsonNode, T> reader) throws RequestRefusedException {
         try {
-            return Json.readExactly(body().length == 0 ? Json.object() : Json.parse(body()), type);
+            return reader.apply(body().length == 0 ? Json.object() : Json.parse(body()));
         } catch (IOException e) {
             throw new RequestRefusedException(400, "the body is not JSON");
         } catch (IllegalArgumentException e) {

@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
@@ -14,6 +13,7 @@ import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -126,6 +126,6 @@ final class ConfigChanges {
     }
 
     private static ObjectNode content(Configuration configuration, DocumentKey key) {
-        return configuration.content(key).map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
+        return configuration.content(key).map(DocumentContent::read).orElseGet(Json::object);
     }
 }

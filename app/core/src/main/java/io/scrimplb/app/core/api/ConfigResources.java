@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
@@ -17,6 +16,7 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.Json;
 import io.scrimplb.io.KebabCase;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -189,9 +189,7 @@ public final class ConfigResources {
                 .filter(id -> request.parameter("compare").isPresent()
                         || known(key, id).isPresent());
         String state = RevisionJson.state(revision, document(key));
-        ObjectNode before = other.isPresent()
-                ? RevisionJson.content(find(key, other.get()))
-                : JsonNodeFactory.instance.objectNode();
+        ObjectNode before = other.isPresent() ? RevisionJson.content(find(key, other.get())) : Json.object();
         List<JsonDiff> changes = JsonDiff.between(before, RevisionJson.content(revision));
         Optional<ObjectNode> content = revision.content().map(DocumentContent::read);
         return Reply.jsonLine(200, new Comparison(RevisionJson.of(revision), state, content, other, changes));
@@ -228,7 +226,7 @@ public final class ConfigResources {
         for (int tries = 1; ; tries++) {
             Optional<Revision> current =
                     Optional.ofNullable(store.current().documents().get(key)).map(Document::current);
-            ObjectNode before = current.map(RevisionJson::content).orElseGet(JsonNodeFactory.instance::objectNode);
+            ObjectNode before = current.map(RevisionJson::content).orElseGet(Json::object);
             Optional<String> basis = changes.basis(request, key, current);
             ObjectNode after = MergePatch.apply(before, patch);
             try {

@@ -191,7 +191,7 @@ public final class CredentialResources {
                     "creating an invitation requires the admin-token or the link from 'scrimp"
                             + " console'; alternatively, run 'scrimp invite' on a load balancer"));
         }
-        InvitationRequest body = request.json(InvitationRequest.class);
+        InvitationRequest body = request.exactJson(InvitationRequest.class);
         Role role = TokenFlags.memberRole(body.role().orElse(IssuedCredential.BACKEND));
         if (role == Role.LOAD_BALANCER
                 && Stream.of(body.domains(), body.ports(), body.addresses()).anyMatch(Optional::isPresent)) {

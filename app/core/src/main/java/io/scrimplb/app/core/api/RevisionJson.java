@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.api;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.io.Json;
 import java.time.Instant;
 
 /** The metadata of a revision in the admin API. */
@@ -35,7 +35,7 @@ record RevisionJson(String revision, long number, String author, Instant time, S
 
     /** Returns the content of a revision, or an empty object if the revision deletes the document. */
     static ObjectNode content(Revision revision) {
-        return revision.content().map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
+        return revision.content().map(DocumentContent::read).orElseGet(Json::object);
     }
 
     /** Returns the {@code ETag} header value for a revision. */

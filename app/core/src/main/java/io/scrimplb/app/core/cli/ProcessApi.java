@@ -81,13 +81,13 @@ public final class ProcessApi {
         return change("PATCH", target, patch);
     }
 
-    /** Sends a POST request and returns the response. The process must be a load balancer. */
-    public JsonNode post(String target, JsonNode body) {
+    /** Sends a record or a map in a POST request, and returns the response. The process must be a load balancer. */
+    public JsonNode post(String target, Object body) {
         return change("POST", target, body);
     }
 
-    private JsonNode change(String method, String target, JsonNode body) {
-        return ask(() -> client.send(method, target, body.toString(), CHANGE))
+    private JsonNode change(String method, String target, Object body) {
+        return ask(() -> client.send(method, target, Json.text(body), CHANGE))
                 .orElseThrow(() -> new CommandFailure(address() + " is not a load balancer"));
     }
 

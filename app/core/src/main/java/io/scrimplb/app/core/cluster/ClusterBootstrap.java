@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.cluster;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
@@ -248,7 +247,7 @@ public final class ClusterBootstrap {
     }
 
     private static SeedSourceConfig manualSeeds(ScrimpConfig config, List<Seed> addresses) {
-        ObjectNode manual = JsonNodeFactory.instance.objectNode();
+        ObjectNode manual = Json.object();
         addresses.stream().map(Seed::hostPort).distinct().forEach(manual.putArray("addresses")::add);
         return new SeedSourceConfig("manual", manual, config.seedSource().resolver());
     }

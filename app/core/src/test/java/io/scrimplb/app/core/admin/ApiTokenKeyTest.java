@@ -69,7 +69,8 @@ class ApiTokenKeyTest {
         String content = new String(ANNOUNCER.toJson(), StandardCharsets.UTF_8);
         assertThatThrownBy(() -> ApiToken.fromJson(
                         content.replace("}", ",\"paths\":\"/\"}").getBytes(StandardCharsets.UTF_8)))
-                .hasMessage("unknown field paths");
+                .hasMessage(
+                        "has an unknown field 'paths'; use only addresses, domains, expires, name, ports, role, session");
     }
 
     @Test

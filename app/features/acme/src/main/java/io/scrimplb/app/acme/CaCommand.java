@@ -1,7 +1,6 @@
 package io.scrimplb.app.acme;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.acme.local.LocalCa;
 import io.scrimplb.app.core.certificates.Pem;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -9,6 +8,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.io.Json;
 import java.util.Base64;
 import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
@@ -43,9 +43,7 @@ record CaCommand(CommandContext context) {
                 spec, "Discards the root and creates a new one, which every client must trust again", "--replace");
         return CommandSpecs.runs(spec, () -> {
             JsonNode answer = context.loadBalancer(flags)
-                    .post(
-                            LocalCa.RESOURCE + "?replace=" + replace.getAsBoolean(),
-                            JsonNodeFactory.instance.objectNode());
+                    .post(LocalCa.RESOURCE + "?replace=" + replace.getAsBoolean(), Json.object());
             LocalCa.Published root = ProcessApi.bind(answer, LocalCa.Published.class);
             context.out()
                     .println(Pem.block("CERTIFICATE", Base64.getDecoder().decode(root.certificate()))

@@ -1,7 +1,6 @@
 package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.api.CredentialResources;
 import io.scrimplb.app.core.api.ReplicatedReply;
@@ -12,6 +11,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -63,7 +63,7 @@ record InviteCommand(CommandContext context) {
                         TokenFlags::hosts));
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
-            ObjectNode request = JsonNodeFactory.instance.objectNode();
+            ObjectNode request = Json.object();
             options.forEach(
                     (field, option) -> CommandSpecs.<String>value(option).ifPresent(text -> request.put(field, text)));
             name.get().ifPresent(text -> request.put("name", text));

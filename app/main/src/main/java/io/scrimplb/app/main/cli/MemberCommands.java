@@ -1,7 +1,6 @@
 package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.api.CredentialResources;
 import io.scrimplb.app.core.api.MachineEntry;
 import io.scrimplb.app.core.api.ReplicatedReply;
@@ -13,6 +12,7 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.store.credentials.CredentialDirectory;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -112,7 +112,7 @@ record MemberCommands(CommandContext context) {
             ProcessApi process = context.loadBalancer(flags);
             JsonNode answer = process.post(
                     "/api/v1/revocations",
-                    JsonNodeFactory.instance.objectNode().put("name", name.get().orElseThrow()));
+                    new CredentialResources.Revocation(name.get().orElseThrow()));
             CredentialResources.Revoked done = ProcessApi.bind(answer, CredentialResources.Revoked.class);
             context.out()
                     .println("Revoked " + done.revoked() + ": "
@@ -134,7 +134,7 @@ record MemberCommands(CommandContext context) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> {
             ProcessApi process = context.loadBalancer(flags);
-            process.post("/api/v1/secret/rotate", JsonNodeFactory.instance.objectNode());
+            process.post("/api/v1/secret/rotate", Json.object());
             return awaitRotation(process);
         });
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
 import io.scrimplb.app.core.admin.ApiTokenKey;
@@ -211,12 +210,7 @@ final class TokenCreateCommand {
     private boolean register(LoadedConfig config, String token) {
         try {
             ProcessApi.of(config, Role.LOAD_BALANCER)
-                    .post(
-                            CredentialResources.TOKENS,
-                            JsonNodeFactory.instance
-                                    .objectNode()
-                                    .put("token", token)
-                                    .put("name", value(name, "")));
+                    .post(CredentialResources.TOKENS, new CredentialResources.Registration(token, value(name, "")));
             return true;
         } catch (CommandFailure e) {
             return false;

@@ -7,6 +7,7 @@ import io.scrimplb.app.access.abuse.Network;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.TokenFlags;
@@ -23,10 +24,7 @@ import java.util.concurrent.TimeoutException;
 
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
 public final class BanResources {
-    /**
-     * Maximum number of addresses per request. The JSON parser accepts at most 4,096 tokens, and each address is one
-     * token. The remainder is left for the other parts of the body.
-     */
+    /** Maximum number of addresses per request. */
     public static final int MAX_ADDRESSES = 4_000;
 
     /** Maximum number of networks per response. */
@@ -99,7 +97,7 @@ public final class BanResources {
 
     private Reply change(AdminRequest request, boolean banning) throws IOException {
         try {
-            Change body = request.json(Change.class);
+            Change body = request.exactJson(Change.class);
             List<Network> networks = networks(body.addresses());
             if ((!banning && body.length().isPresent()) || !request.query().isEmpty()) {
                 return Reply.text(
@@ -113,7 +111,8 @@ public final class BanResources {
                             : bans.unban(networks, who))
                     .get(WAIT_SECONDS, TimeUnit.SECONDS);
             return ReplicatedReply.of(changed.replication(), new Warnings(changed.warnings()));
-
+        } catch (RequestRefusedException e) {
+            return e.reply();
         } catch (IllegalArgumentException e) {
             return Reply.text(400, String.valueOf(e.getMessage()));
         } catch (ExecutionException e) {

@@ -1,9 +1,6 @@
 package io.scrimplb.app.access.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.abuse.Network;
 import io.scrimplb.app.access.api.BanResources;
 import io.scrimplb.app.core.api.ReplicatedReply;
@@ -122,13 +119,13 @@ public record BanCommand(CommandContext context) {
     /** Sends one batch of addresses, starting at index {@code from}. */
     private static JsonNode send(
             ProcessApi process, String resource, List<Network> all, int from, Optional<String> length) {
-        ObjectNode body = JsonNodeFactory.instance.objectNode();
-        ArrayNode part = body.putArray("addresses");
-        all.subList(from, Math.min(all.size(), from + BanResources.MAX_ADDRESSES))
-                .forEach(one -> part.add(one.toString()));
-        length.ifPresent(time -> body.put("for", time));
+        List<String> part = all.stream()
+                .skip(from)
+                .limit(BanResources.MAX_ADDRESSES)
+                .map(Network::toString)
+                .toList();
         try {
-            return process.post(resource, body);
+            return process.post(resource, new BanResources.Change(part, length));
         } catch (CommandFailure failed) {
             throw from == 0
                     ? failed

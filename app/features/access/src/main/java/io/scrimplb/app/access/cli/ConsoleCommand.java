@@ -1,8 +1,6 @@
 package io.scrimplb.app.access.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.api.SessionResources;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.cli.CommandContext;
@@ -33,8 +31,7 @@ public record ConsoleCommand(CommandContext context) {
                 spec, "--role", "ROLE", "operator or viewer. Default: operator", ConsoleCommand::role);
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
         return CommandSpecs.runs(spec, () -> {
-            ObjectNode request = JsonNodeFactory.instance.objectNode();
-            CommandSpecs.<String>value(role).ifPresent(text -> request.put("role", text));
+            var request = new SessionResources.LinkRequest(CommandSpecs.value(role));
             JsonNode link = context.loadBalancer(flags).post(SessionResources.TICKETS, request);
             if (json.getAsBoolean()) {
                 context.out().println(link.toPrettyString());

@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.agent.api.ConfirmationResources;
 import io.scrimplb.app.agent.api.ConfirmationResources.Unconfirmed;
 import io.scrimplb.app.core.cli.AdminClient;
@@ -11,6 +10,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -66,8 +66,7 @@ public record ConfirmCommand(CommandContext context) {
         if (!yes && !(context.interactive().getAsBoolean() && context.confirms("Publish these routes?"))) {
             throw new CommandFailure("nothing was published; to publish these routes, run 'scrimp confirm --yes'");
         }
-        process.post(
-                ConfirmationResources.PATH + "?revision=" + waiting.revision(), JsonNodeFactory.instance.objectNode());
+        process.post(ConfirmationResources.PATH + "?revision=" + waiting.revision(), Json.object());
         return true;
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Listed;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Listing;
@@ -20,6 +19,7 @@ import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definition;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Definitions;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Place;
+import io.scrimplb.app.routing.api.EffectiveConfigResources.Settings;
 import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +57,7 @@ public record DefinitionCommands(CommandContext context) {
                     named.get().map(name -> Optional.ofNullable(all.get(name)).orElseThrow(() -> unknown(name, all)));
             if (json.getAsBoolean()) {
                 var listed = new Definitions(chosen.map(List::of).orElse(List.copyOf(all.values())));
-                context.out().println(Json.tree(listed));
+                context.out().println(Json.text(listed));
             } else if (chosen.isPresent()) {
                 printSettings(new ProcessApi(search.all().get(0)), chosen.get(), defaults.getAsBoolean());
             } else if (all.isEmpty()) {
@@ -75,8 +75,9 @@ public record DefinitionCommands(CommandContext context) {
         print(definition.name() + " is defined in " + places(definition));
         print("routes: " + String.join(", ", definition.routes()));
         print("targets: " + String.join(", ", definition.targets()));
-        Optional<JsonNode> response =
-                process.find(EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(definition.name()));
+        Optional<Settings> response = process.find(
+                        EffectiveConfigResources.PATH + "/" + ProcessApi.encoded(definition.name()))
+                .map(json -> ProcessApi.bind(json, Settings.class));
         if (response.isEmpty()) {
             print("Run this on a load balancer to see the settings in effect.");
             return;
@@ -90,11 +91,10 @@ public record DefinitionCommands(CommandContext context) {
         }
     }
 
-    private void printValues(JsonNode response, boolean defaults) {
-        for (JsonNode value : response.path("values")) {
-            String origin = value.path("origin").asText();
-            if (value.hasNonNull("value") && origin.equals(ValueOrigin.DEFAULT.toString()) == defaults) {
-                print(value.path("key").asText() + " = " + value.path("value").asText() + "  # " + origin);
+    private void printValues(Settings settings, boolean defaults) {
+        for (EffectiveConfigResources.Setting setting : settings.values()) {
+            if (setting.value() != null && setting.origin().equals(ValueOrigin.DEFAULT.toString()) == defaults) {
+                print(setting.key() + " = " + setting.value() + "  # " + setting.origin());
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.cli;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -8,6 +7,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -51,7 +51,7 @@ public record MaintenanceCommand(CommandContext context) {
             if (on || balancer.find(document).isEmpty()) {
                 balancer.application(name);
             }
-            ObjectNode patch = JsonNodeFactory.instance.objectNode();
+            ObjectNode patch = Json.object();
             if (on) {
                 ObjectNode maintenance = patch.putObject("maintenance").putNull("until");
                 message.get().ifPresent(text -> maintenance.put("message", text));

@@ -4,13 +4,14 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.api.ConfigResources;
+import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.MemberEntry;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
 import java.time.Duration;
@@ -53,7 +54,7 @@ final class OperatorDrain {
             String state,
             @JsonInclude(NON_DEFAULT) int inFlight,
             @JsonInclude(NON_DEFAULT) int streams,
-            Optional<JsonNode> loadBalancers) {
+            List<String> loadBalancers) {
         boolean isOutOfServiceEverywhere() {
             return OUT_OF_SERVICE.contains(state) && loadBalancers.isEmpty();
         }
@@ -120,7 +121,7 @@ final class OperatorDrain {
         }
         JsonNode saved = application.isPresent() ? applyTo(application.get(), undo) : applyToAll(undo);
         out.println((undo ? "in service again: " : "draining: ") + what() + " ("
-                + saved.path("message").asText() + ")");
+                + ProcessApi.bind(saved, ReplicatedReply.class).message() + ")");
     }
 
     private boolean isDrainedAsAWhole(String member) {
@@ -170,7 +171,7 @@ final class OperatorDrain {
     }
 
     private JsonNode applyTo(String name, boolean undo) {
-        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        ObjectNode patch = Json.object();
         ObjectNode endpoints = patch.putObject("endpoints");
         endpoints(applications()).forEach(endpoint -> endpoints.set(endpoint.address(), state(undo)));
         if (endpoints.isEmpty()) {
@@ -184,7 +185,7 @@ final class OperatorDrain {
      * clears the state instead.
      */
     private static ObjectNode state(boolean undo) {
-        ObjectNode state = JsonNodeFactory.instance.objectNode();
+        ObjectNode state = Json.object();
         return undo ? state.putNull("state") : state.put("state", "draining");
     }
 

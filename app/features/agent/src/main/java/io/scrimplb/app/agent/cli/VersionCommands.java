@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.agent.api.DeployResources;
 import io.scrimplb.app.core.api.Decision;
 import io.scrimplb.app.core.cli.AdminClient;
@@ -14,6 +13,7 @@ import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -25,6 +25,9 @@ import java.util.stream.Stream;
 
 /** Implements {@code scrimp deploy --promote} and {@code --rollback}. */
 record VersionCommands(CommandContext context) {
+    private record Described(String name, List<Version> versions) {}
+
+    private record Version(String version, String state) {}
 
     int decide(RolloutAction action, LoadedConfig loaded, String name, Optional<String> version, boolean dryRun) {
         String target = "/" + ProcessApi.encoded(name) + "/" + action.label() + "?dry-run=" + dryRun;
@@ -33,8 +36,7 @@ record VersionCommands(CommandContext context) {
             ProcessApi balancer = ProcessApi.of(loaded, Role.LOAD_BALANCER);
             JsonNode known = balancer.application(name);
             String chosen = version.orElseGet(() -> choose(action, known));
-            return balancer.post(
-                    ProcessApi.APPLICATIONS + target + parameter(chosen), JsonNodeFactory.instance.objectNode());
+            return balancer.post(ProcessApi.APPLICATIONS + target + parameter(chosen), Json.object());
         });
         Decision decision = ProcessApi.bind(answer, Decision.class);
         decision.effects().forEach(context.out()::println);
@@ -68,12 +70,10 @@ record VersionCommands(CommandContext context) {
      * @throws CommandFailure if the choice is ambiguous
      */
     static String choose(RolloutAction action, JsonNode application) {
-        String name = application.path("name").asText();
+        Described described = ProcessApi.bind(application, Described.class);
+        String name = described.name();
         Map<String, String> states = new LinkedHashMap<>();
-        application
-                .path("versions")
-                .forEach(one -> states.put(
-                        one.path("version").asText(), one.path("state").asText()));
+        described.versions().forEach(entry -> states.put(entry.version(), entry.state()));
         if (states.size() < 2) {
             throw new CommandFailure("only one version of " + name
                     + " is running; start another one and run 'scrimp deploy " + name + " --to PORT'");

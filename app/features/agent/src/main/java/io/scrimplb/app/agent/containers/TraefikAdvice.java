@@ -1,6 +1,5 @@
 package io.scrimplb.app.agent.containers;
 
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
@@ -8,6 +7,7 @@ import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.Json;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -87,10 +87,8 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         Optional<String> application = shown ? applicationAt(address, middleware) : Optional.empty();
         List<String> headers = options.list("authresponseheaders");
 
-        ObjectNode login = JsonNodeFactory.instance
-                .objectNode()
-                .put("name", name)
-                .put("url", shown ? address.group() : "ADDRESS FROM THE LABEL");
+        ObjectNode login =
+                Json.object().put("name", name).put("url", shown ? address.group() : "ADDRESS FROM THE LABEL");
         application.ifPresent(found -> login.put("application", found));
         // With oauth2-proxy, an 'errors' middleware turns the 401 into the sign-in page.
         if (users.stream()

@@ -2,7 +2,6 @@ package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.ExitCode;
@@ -13,8 +12,10 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.monitoring.report.ApplicationEntry.Endpoint;
+import io.scrimplb.app.monitoring.report.LocalReport;
 import io.scrimplb.app.monitoring.report.RequestEntry;
 import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.io.Json;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,8 @@ import java.util.function.Predicate;
 /** Produces the output of {@code scrimp status APP}. */
 final class ApplicationDetails {
     private static final int MAX_FAILURES = 5;
+
+    private record Lists(List<LocalReport.RouteEntry> routes, List<RequestEntry> requests) {}
 
     /**
      * The {@code applications}, {@code problems}, {@code routes} and {@code requests} lists, filtered to this
@@ -37,7 +40,7 @@ final class ApplicationDetails {
     /** @throws CommandFailure if there is no such application */
     ApplicationDetails(ProcessApi process, StatusReader reader, String name) {
         ObjectNode fleet = reader.read();
-        this.all = JsonNodeFactory.instance.objectNode();
+        this.all = Json.object();
         copy(fleet, "applications", entry -> entry.path("name").asText().equals(name));
         String subject = Subject.application(name).toString();
         copy(fleet, "problems", entry -> entry.path("object").asText().equals(subject));
@@ -90,11 +93,9 @@ final class ApplicationDetails {
     void print(PrintWriter out) {
         out.println(sentence());
         List<String> routes = new ArrayList<>(view.isBackend() ? application.domains() : List.of());
-        all.path("routes")
-                .forEach(route -> routes.add(
-                        (route.path("host").asText() + route.path("path").asText() + " at port "
-                                        + route.path("listener").asText())
-                                .strip()));
+        Lists lists = ProcessApi.bind(all, Lists.class);
+        lists.routes()
+                .forEach(route -> routes.add((route.host() + route.path() + " at port " + route.listener()).strip()));
         section(out, "ROUTES", routes);
         if (!application.endpoints().isEmpty()) {
             out.println();
@@ -102,10 +103,14 @@ final class ApplicationDetails {
         }
         section(out, "VERSIONS", StatusSummary.versions(application));
         section(out, "PROBLEMS", view.problems().stream().map(Problem::sentence).toList());
-        List<String> failures = new ArrayList<>();
-        all.path("requests")
-                .forEach(request -> failures.add(LogsCommand.line(ProcessApi.bind(request, RequestEntry.class))));
-        section(out, "LAST FAILURES", failures.stream().limit(MAX_FAILURES).toList());
+
+        section(
+                out,
+                "LAST FAILURES",
+                lists.requests().stream()
+                        .limit(MAX_FAILURES)
+                        .map(LogsCommand::line)
+                        .toList());
         section(out, "LOAD BALANCERS THAT DO NOT ANSWER", view.unanswered());
     }
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -12,6 +11,7 @@ import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import java.io.PrintWriter;
@@ -31,6 +31,8 @@ public record StatusCommand(CommandContext context) {
      * longer fits on one screen.
      */
     private static final int MAX_PROBLEMS = 100;
+
+    private record BanCounts(long operator, long automatic) {}
 
     public CommandSpec spec() {
         CommandSpec spec = CommandSpecs.create(
@@ -70,13 +72,12 @@ public record StatusCommand(CommandContext context) {
         List<ApplicationEntry> applications = reader.applications(all);
         String sentence =
                 fleet.isBackend() ? backendSentence(fleet, applications) : StatusSummary.sentence(fleet, applications);
-        process.find("/api/v1/bans?limit=0")
-                .ifPresent(counts -> all.putObject("bans")
-                        .put("operator", counts.path("operator").asInt())
-                        .put("automatic", counts.path("automatic").asInt()));
+        Optional<BanCounts> bans =
+                process.find("/api/v1/bans?limit=0").map(page -> ProcessApi.bind(page, BanCounts.class));
+        bans.ifPresent(counts -> all.set("bans", Json.tree(counts)));
         if (!json) {
             print(fleet, applications, sentence);
-            printBans(all.path("bans"));
+            bans.ifPresent(this::printBans);
 
         } else {
             context.out().println(all.put("summary", sentence).toPrettyString());
@@ -131,13 +132,11 @@ public record StatusCommand(CommandContext context) {
         }
     }
 
-    private void printBans(JsonNode counts) {
-        int byOperator = counts.path("operator").asInt();
-        int automatic = counts.path("automatic").asInt();
-        if (byOperator + automatic > 0) {
+    private void printBans(BanCounts counts) {
+        if (counts.operator() + counts.automatic() > 0) {
             context.out().println();
             context.out()
-                    .println("Bans: " + byOperator + " by operators, " + automatic
+                    .println("Bans: " + counts.operator() + " by operators, " + counts.automatic()
                             + " after failed logins. 'scrimp ban --list' lists them.");
         }
     }

@@ -1,9 +1,6 @@
 package io.scrimplb.app.monitoring.cli;
 
-import io.scrimplb.io.Json;
-import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
@@ -11,6 +8,7 @@ import io.scrimplb.app.routing.status.MemberEntry;
 import io.scrimplb.app.routing.status.ProblemEntry;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
+import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,13 +25,7 @@ final class StatusReader {
 
     StatusReader(ProcessApi process) {
         this.process = process;
-        JsonNode status = process.get(API + "status");
-        this.header = new Header(
-                status.path("version").asText(),
-                status.path("role").asText(),
-                Duration.ofSeconds(status.path("uptime-seconds").asLong()),
-                status.path("secured").asBoolean(true),
-                status.path("revision").asLong());
+        this.header = process.get(API + "status", Header.class);
     }
 
     /** Returns whether the process being queried is a backend rather than a load balancer. */
@@ -49,7 +41,7 @@ final class StatusReader {
 
         // Assemble the status from several API resources. Each covers all load balancers, and lists those that did not
         // respond under "unanswered".
-        ObjectNode all = JsonNodeFactory.instance.objectNode().put("secured", header.secured());
+        ObjectNode all = Json.object().put("secured", header.secured());
         for (String part : List.of("problems", "members", "applications")) {
             JsonNode answer = process.get(API + part);
             all.set(part, answer.path(part));
@@ -65,7 +57,7 @@ final class StatusReader {
         return new Status(
                 header.version(),
                 header.role(),
-                header.uptime(),
+                Duration.ofSeconds((long) header.uptimeSeconds()),
                 header.secured(),
                 header.revision(),
                 lists.members().stream().map(MemberEntry::toStatus).toList(),
@@ -89,7 +81,8 @@ final class StatusReader {
         return applications;
     }
 
-    private record Header(String version, String role, Duration uptime, boolean secured, long revision) {}
+    @Json.EmptyIfMissing
+    private record Header(String version, String role, double uptimeSeconds, boolean secured, long revision) {}
 
     private record Lists(List<MemberEntry> members, List<ProblemEntry> problems, List<String> unanswered) {}
 

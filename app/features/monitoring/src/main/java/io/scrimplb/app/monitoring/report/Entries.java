@@ -2,7 +2,6 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.io.Json;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +20,7 @@ final class Entries {
 
     /** Converts one record at a time, so that the records of a long list are not all in memory at once. */
     static ArrayNode write(Stream<? extends Record> records) {
-        ArrayNode entries = JsonNodeFactory.instance.arrayNode();
+        ArrayNode entries = Json.array();
         records.forEachOrdered(record -> entries.add(Json.tree(record)));
         return entries;
     }

@@ -89,7 +89,7 @@ public final class LocalReport {
         }
     }
 
-    record RouteEntry(
+    public record RouteEntry(
             String listener,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) String host,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) String path,

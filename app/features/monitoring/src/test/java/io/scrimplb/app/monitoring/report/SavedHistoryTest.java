@@ -100,7 +100,11 @@ final class SavedHistoryTest {
         }
 
         JsonNode chart() {
-            return balancer.history.read(new HistoryQuery(HistorySpan.QUARTER, HistoryQuery.Scope.APPLICATION, "blog"));
+            return Entries.write(
+                    balancer
+                            .history
+                            .read(new HistoryQuery(HistorySpan.QUARTER, HistoryQuery.Scope.APPLICATION, "blog"))
+                            .stream());
         }
     }
 
