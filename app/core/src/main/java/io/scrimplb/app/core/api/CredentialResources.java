@@ -205,7 +205,7 @@ public final class CredentialResources {
                         role,
                         TokenFlags.claims(body.domains(), body.ports(), body.addresses()),
                         ttl,
-hosts(role, body.hosts()))
+                        hosts(role, body.hosts()))
                 .thenApply(made -> {
                     String invitation = made.result().reveal();
                     String arguments = IssuedCredential.label(role) + " --join " + invitation;

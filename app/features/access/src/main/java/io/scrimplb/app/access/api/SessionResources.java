@@ -1,6 +1,5 @@
 package io.scrimplb.app.access.api;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.app.access.auth.Passwords;
 import io.scrimplb.app.access.config.ConsoleConfig;
 import io.scrimplb.app.core.admin.Access;
@@ -96,7 +95,8 @@ public final class SessionResources {
 
     private record LoggedIn(String name, String role, boolean owner) {}
 
-    private record LoggedOut(String linkCommand, List<String> ways, @Nullable String loginUrl) {}
+    private record LoggedOut(
+            String linkCommand, List<String> ways, @Nullable String loginUrl) {}
 
     @Json.EmptyIfMissing
     private record HashRequest(String password) {}
@@ -192,7 +192,8 @@ public final class SessionResources {
         List<String> ways = hashes().isEmpty() ? List.of("link", "token") : List.of("link", "token", "password");
         boolean hasLogin =
                 onDomain && config.get().flatMap(ConsoleConfig::login).isPresent();
-        return Reply.jsonLine(200, new LoggedOut(Installation.CURRENT.command("console"), ways, hasLogin ? LOGIN : null));
+        return Reply.jsonLine(
+                200, new LoggedOut(Installation.CURRENT.command("console"), ways, hasLogin ? LOGIN : null));
     }
 
     private Map<String, String> hashes() {

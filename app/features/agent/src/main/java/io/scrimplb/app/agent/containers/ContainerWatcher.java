@@ -10,6 +10,9 @@ import io.scrimplb.app.agent.containers.ContainerTable.Port;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.agent.containers.engine.EngineClient.Answer;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Event;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Info;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Summary;
 import io.scrimplb.app.agent.containers.engine.EngineSocket;
 import io.scrimplb.app.agent.containers.engine.Image;
 import io.scrimplb.app.core.process.SocketTable;
@@ -20,6 +23,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -240,7 +244,7 @@ public final class ContainerWatcher implements AutoCloseable {
             }
 
             @Override
-            public void event(JsonNode event) {
+            public void event(Event event) {
                 worker.execute(() -> take(event));
             }
         });
@@ -286,14 +290,11 @@ public final class ContainerWatcher implements AutoCloseable {
         polls.cancel();
         polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
         var unused = engine.get("/info")
+                .thenApply(json -> Json.read(json, Info.class))
                 .whenCompleteAsync(
                         (info, failure) -> {
                             if (failure == null) {
-                                isolated =
-                                        info.path("SecurityOptions").toString().contains("rootless")
-                                                || info.path("OperatingSystem")
-                                                        .asText("")
-                                                        .contains("Docker Desktop");
+                                isolated = info.isIsolated();
                             }
                             list();
                         },
@@ -344,14 +345,12 @@ public final class ContainerWatcher implements AutoCloseable {
         listing = true;
         CompletableFuture<?> during = subscription;
         var unused = engine.get("/containers/json?all=1")
+                .thenApply(ContainerWatcher::summaries)
                 .whenCompleteAsync(
                         (list, failure) -> {
                             listing = false;
-                            if (failure != null || !list.isArray()) {
-                                during.completeExceptionally(
-                                        failure != null
-                                                ? failure
-                                                : new IOException("the engine did not return a list of containers"));
+                            if (failure != null) {
+                                during.completeExceptionally(failure);
                             } else if (!during.isDone()) {
                                 boolean first = !listed;
                                 compare(list);
@@ -363,10 +362,17 @@ public final class ContainerWatcher implements AutoCloseable {
                         worker);
     }
 
-    private void compare(JsonNode list) {
+    private static List<Summary> summaries(JsonNode reply) {
+        try {
+            return Json.readList(reply, Summary.class);
+        } catch (IllegalArgumentException e) {
+            throw new CompletionException(new IOException("the engine did not return a list of containers"));
+        }
+    }
+
+    private void compare(List<Summary> list) {
         Map<String, Boolean> running = new HashMap<>();
-        list.forEach(one -> running.put(
-                one.path("Id").asText(""), one.path("State").asText("").equals("running")));
+        list.forEach(summary -> running.put(summary.id(), summary.state().equals("running")));
         for (Container known : table.containers()) {
             Boolean runs = running.remove(known.id());
             boolean same = runs != null && runs == (known.state() != Container.State.STOPPED);
@@ -388,14 +394,10 @@ public final class ContainerWatcher implements AutoCloseable {
         outage = Optional.empty();
     }
 
-    private void take(JsonNode event) {
-        JsonNode attributes = event.path("Actor").path("Attributes");
-        String action = event.path("Action").asText("").split(":", -1)[0];
-        String id = switch (event.path("Type").asText("")) {
-            case "container" -> event.path("Actor").path("ID").asText("");
-            case "network" -> attributes.path("container").asText("");
-            default -> "";
-        };
+    private void take(Event event) {
+        String action = event.action().split(":", -1)[0];
+        String id = event.container();
+        Optional<String> signal = event.attribute("signal");
         if (!ID.matcher(id).matches() || !(INTERRUPTIONS.contains(action) || CHANGES.contains(action))) {
             return;
         }
@@ -404,8 +406,8 @@ public final class ContainerWatcher implements AutoCloseable {
             if (inspecting.contains(id)) {
                 overtaken.add(id);
             }
-        } else if (action.equals("kill") && (attributes.has("signal") || !podman)) {
-            table.signalled(id, Container.signal(attributes.path("signal").asText("")), Instant.now());
+        } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
+            table.signalled(id, Container.signal(signal.orElse("")), Instant.now());
         }
         toInspect.add(id);
         update();

@@ -1,7 +1,15 @@
 package io.scrimplb.app.agent.containers.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Binding;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Config;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Health;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.HostConfig;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.Inspection;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.NetworkSettings;
+import io.scrimplb.app.agent.containers.engine.EngineReplies.RunState;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.Json;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
@@ -79,47 +87,28 @@ public record Container(
             "RTMIN+3", 37);
 
     /**
-     * Parses the response of {@code /containers/ID/json}. Malformed fields are treated as absent.
+     * Parses the response of {@code /containers/ID/json}.
      *
      * @param wanted names of the variables to keep. Other variables are discarded because they may contain secrets
+     * @throws IllegalArgumentException if a field has the wrong type
      */
     public static Container of(JsonNode json, Set<String> wanted) {
-        JsonNode config = json.path("Config");
-        Networking networking = networking(json);
+        Inspection reply = Json.read(json, Inspection.class);
+        Optional<Config> config = reply.config();
+        Networking networking = networking(reply);
         return new Container(
-                json.path("Id").asText(""),
-                json.path("Name").asText("").replaceFirst("^/", ""),
-                json.path("Image").asText(""),
-                instant(json.path("Created").asText("")),
-                state(json.path("State")),
-                instant(json.path("State").path("StartedAt").asText("")),
-                labels(json),
-                variables(json, wanted),
-                signal(config.path("StopSignal").asText("")),
+                reply.id(),
+                reply.name().replaceFirst("^/", ""),
+                reply.image(),
+                instant(reply.created()),
+                reply.state().map(Container::state).orElse(State.STOPPED),
+                instant(reply.state().map(RunState::startedAt).orElse("")),
+                reply.labels(),
+                reply.variables(wanted),
+                signal(config.flatMap(Config::stopSignal).map(JsonNode::asText).orElse("")),
                 exposed(config, networking.published().keySet(), TCP_PORT),
                 exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
                 networking);
-    }
-
-    /** Extracts the labels from the JSON description of a container or image. */
-    static Map<String, String> labels(JsonNode json) {
-        Map<String, String> labels = new TreeMap<>();
-        json.at("/Config/Labels")
-                .properties()
-                .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
-        return labels;
-    }
-
-    /** Extracts the wanted environment variables from the JSON description of a container or image. */
-    static Map<String, String> variables(JsonNode json, Set<String> wanted) {
-        Map<String, String> variables = new TreeMap<>();
-        for (JsonNode variable : json.at("/Config/Env")) {
-            String[] parts = variable.asText("").split("=", 2);
-            if (parts.length == 2 && wanted.contains(parts[0]) && !parts[1].isBlank()) {
-                variables.put(parts[0], parts[1].strip());
-            }
-        }
-        return variables;
     }
 
     /** Returns a copy with the given labels and variables. */
@@ -139,11 +128,11 @@ public record Container(
                 networking);
     }
 
-    private static Set<Integer> exposed(JsonNode config, Set<Integer> published, Pattern kind) {
+    private static Set<Integer> exposed(Optional<Config> config, Set<Integer> published, Pattern kind) {
         Set<Integer> exposed = new TreeSet<>(published);
-        config.path("ExposedPorts")
-                .properties()
-                .forEach(port -> port(port.getKey(), kind).ifPresent(exposed::add));
+        for (String port : config.map(Config::exposedPorts).orElse(Map.of()).keySet()) {
+            port(port, kind).ifPresent(exposed::add);
+        }
         return exposed;
     }
 
@@ -160,53 +149,49 @@ public record Container(
                 || Stream.of("INT", "QUIT", "KILL", "TERM").anyMatch(name -> signal(name) == signal);
     }
 
-    private static State state(JsonNode state) {
-        if (!state.path("Status").asText("").equals("running")) {
+    private static State state(RunState state) {
+        if (!state.status().equals("running")) {
             return State.STOPPED;
         }
-        return switch (state.path("Health").path("Status").asText("")) {
+        return switch (state.health().map(Health::status).orElse("")) {
             case "starting" -> State.STARTING;
             case "unhealthy" -> State.UNHEALTHY;
             default -> State.RUNNING;
         };
     }
 
-    private static Networking networking(JsonNode json) {
-        JsonNode settings = json.path("NetworkSettings");
-        Map<String, JsonNode> byName = new TreeMap<>();
-        settings.path("Networks").properties().forEach(network -> byName.put(network.getKey(), network.getValue()));
+    private static Networking networking(Inspection reply) {
+        NetworkSettings settings = reply.networkSettings().orElse(new NetworkSettings(new TreeMap<>(), Map.of()));
         List<Network> networks = new ArrayList<>();
-        for (List<String> keys :
-                List.of(List.of("IPAddress", "Gateway"), List.of("GlobalIPv6Address", "IPv6Gateway"))) {
-            byName.forEach((name, network) -> address(network, keys.get(0))
-                    .ifPresent(own -> networks.add(new Network(name, own, address(network, keys.get(1))))));
-        }
+        settings.networks()
+                .forEach((name, attached) -> IpLiteral.parse(attached.address())
+                        .ifPresent(own -> networks.add(new Network(name, own, IpLiteral.parse(attached.gateway())))));
+        settings.networks()
+                .forEach((name, attached) -> IpLiteral.parse(attached.globalIPv6Address())
+                        .ifPresent(
+                                own -> networks.add(new Network(name, own, IpLiteral.parse(attached.ipv6Gateway())))));
         return new Networking(
-                json.path("HostConfig").path("NetworkMode").asText(""),
+                reply.hostConfig().map(HostConfig::networkMode).orElse(""),
                 networks,
                 published(settings, TCP_PORT),
                 published(settings, UDP_PORT));
     }
 
-    private static Map<Integer, List<InetSocketAddress>> published(JsonNode settings, Pattern kind) {
+    private static Map<Integer, List<InetSocketAddress>> published(NetworkSettings settings, Pattern kind) {
         Map<Integer, List<InetSocketAddress>> published = new TreeMap<>();
-        for (Map.Entry<String, JsonNode> entry : settings.path("Ports").properties()) {
-            for (JsonNode binding : entry.getValue()) {
-                InetAddress host = address(binding, "HostIp")
+        for (Map.Entry<String, List<Binding>> entry : settings.ports().entrySet()) {
+            for (Binding binding : entry.getValue()) {
+                InetAddress host = IpLiteral.parse(binding.hostIp())
                         .or(() -> IpLiteral.parse("0.0.0.0"))
                         .orElseThrow();
                 port(entry.getKey(), kind)
-                        .ifPresent(inner -> port(binding.path("HostPort").asText(""), TCP_PORT)
+                        .ifPresent(inner -> port(binding.hostPort(), TCP_PORT)
                                 .ifPresent(outer -> published
                                         .computeIfAbsent(inner, port -> new ArrayList<>())
                                         .add(new InetSocketAddress(host, outer))));
             }
         }
         return published;
-    }
-
-    private static Optional<InetAddress> address(JsonNode object, String key) {
-        return IpLiteral.parse(object.path(key).asText(""));
     }
 
     private static Optional<Integer> port(String text, Pattern kind) {

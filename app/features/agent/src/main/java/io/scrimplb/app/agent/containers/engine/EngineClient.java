@@ -81,7 +81,7 @@ public final class EngineClient implements AutoCloseable {
         /** Called once the subscription is active. All later events will be reported. */
         void subscribed(boolean podman);
 
-        void event(JsonNode event);
+        void event(EngineReplies.Event event);
     }
 
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -254,7 +254,10 @@ public final class EngineClient implements AutoCloseable {
                     throw new IOException("its response is larger than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
                 }
                 if (events != null && line > 0) {
-                    events.event(Json.parse(body.toByteArray()));
+                    JsonNode event = Json.parse(body.toByteArray());
+                    if (event.isObject()) {
+                        events.event(Json.read(event, EngineReplies.Event.class));
+                    }
                     body.reset();
                 }
             }

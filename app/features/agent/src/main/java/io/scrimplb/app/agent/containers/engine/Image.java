@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.containers.engine;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.io.Json;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -22,9 +23,11 @@ public record Image(Map<String, String> labels, Map<String, String> variables, O
      * @param wanted names of the variables to keep
      */
     public static Image of(JsonNode json, Set<String> wanted) {
-        return json.isObject()
-                ? new Image(Container.labels(json), Container.variables(json, wanted), Optional.empty())
-                : unknown("the container engine cannot find it");
+        if (!json.isObject()) {
+            return unknown("the container engine cannot find it");
+        }
+        var reply = Json.read(json, EngineReplies.Inspection.class);
+        return new Image(reply.labels(), reply.variables(wanted), Optional.empty());
     }
 
     public static Image unknown(String why) {
