@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.scrimplb.app.routing.local.server.StubCall;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.scrimplb.app.routing.local.server;
+package io.scrimplb.app.core.process.disk;
 
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.exchange.LoopCall;
