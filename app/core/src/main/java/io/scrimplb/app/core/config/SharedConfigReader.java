@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.config.application.ApplicationChecks;
 import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.core.config.application.DocumentSchema;
@@ -19,6 +20,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
@@ -43,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Parses the configuration documents shared by all load balancers, using the schema of the configuration file. Not
@@ -145,6 +148,24 @@ public final class SharedConfigReader {
                 .flatMap(node -> new SchemaReader(ignored, DocumentSchema::typeOf)
                         .read(DocumentSchema.STATIC_BACKEND, named(name, node, ignored), ""))
                 .flatMap(ApplicationSchema::placeholder);
+    }
+
+    /**
+     * Converts the YAML or JSON of a static backend to the content of its document.
+     *
+     * @throws IllegalArgumentException if the text is invalid; the message has one line per error, with its position
+     */
+    public static ObjectNode parseStaticBackend(String name, String text) {
+        String kind = DocumentSchema.STATIC_BACKENDS;
+        ProblemList found = new ProblemList();
+        Optional<ConfigNode> parsed = new DocumentParser(kind + "/" + name, found).parse(text, true);
+        parsed.ifPresent(node ->
+                new SharedConfigReader(Result.EMPTY).read(kind, DocumentSchema.STATIC_BACKEND, name, node, 0, found));
+        if (!found.isEmpty()) {
+            throw new IllegalArgumentException(
+                    found.list().stream().map(Problem::toString).collect(Collectors.joining("\n")));
+        }
+        return (ObjectNode) ConfigJson.toJson(parsed.orElseThrow());
     }
 
     public Result result() {

@@ -35,7 +35,12 @@ final class OfferedApplicationsTest {
     private final LocalApplications local =
             new LocalApplications(Optional.empty(), Optional.empty(), ScrimpModules.directoryServers());
     private final OfferedApplications announcement = new OfferedApplications(
-            List.of("directory"), local, new WatchedHosts(this::lookUp, lookups), null, TunnelMode.ON);
+            List.of("directory"),
+            local,
+            new WatchedHosts(this::lookUp, lookups),
+            Optional.empty(),
+            null,
+            TunnelMode.ON);
 
     @AfterEach
     void close() {

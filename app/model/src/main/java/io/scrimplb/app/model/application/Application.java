@@ -130,6 +130,16 @@ public record Application(
         return origin.kind() == Origin.Kind.CONTAINER;
     }
 
+    /** Returns whether the definition has the key {@code container}. */
+    public boolean namesContainer() {
+        return endpoint != null && endpoint.container();
+    }
+
+    /** Returns whether the address comes from a container engine, which may later give it to another container. */
+    public boolean hasContainerAddress() {
+        return isContainer() || namesContainer();
+    }
+
     /** Returns whether both applications have the same listen port, protocol, domains and paths. */
     public boolean hasRoutesOf(Application other) {
         return Objects.equals(listenPort, other.listenPort)

@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param network the network to which the address is local, such as a container network; null if the address is valid
  *     everywhere
  * @param closed whether the application is only a {@linkplain Application#closed placeholder} that blocks its routes
+ * @param container whether the name comes from the key {@code container}, so that the engine supplies the address
  */
 public record NamedEndpoint(
         String name,
         @Nullable String host,
         @Nullable AddressRange network,
 
-        @JsonInclude(NON_DEFAULT) boolean closed) {
+        @JsonInclude(NON_DEFAULT) boolean closed,
+        @JsonInclude(NON_DEFAULT) boolean container) {
     public static final int MAX_NAME_CHARS = 100;
 
     /** Creates an endpoint. An overlong name is truncated and given a hash suffix to keep it unique. */
@@ -30,16 +32,21 @@ public record NamedEndpoint(
         String fitting = name.length() <= MAX_NAME_CHARS
                 ? name
                 : name.substring(0, MAX_NAME_CHARS - 9) + "-" + Integer.toHexString(name.hashCode());
-        return new NamedEndpoint(fitting, host, null, false);
+        return new NamedEndpoint(fitting, host, null, false, false);
+    }
+
+    /** Creates an endpoint for a container whose address is not known yet. */
+    public static NamedEndpoint ofContainer(String name) {
+        return new NamedEndpoint(name, null, null, false, true);
     }
 
     /** Returns a copy with the given host and network. */
     public NamedEndpoint at(@Nullable String otherHost, @Nullable AddressRange otherNetwork) {
-        return new NamedEndpoint(name, otherHost, otherNetwork, closed);
+        return new NamedEndpoint(name, otherHost, otherNetwork, closed, container);
     }
 
     /** Returns a copy marked as {@link #closed}. */
     public NamedEndpoint asClosed() {
-        return new NamedEndpoint(name, host, network, true);
+        return new NamedEndpoint(name, host, network, true, container);
     }
 }

@@ -209,7 +209,7 @@ public record EndpointAddressRules(
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
         if (application.protocol().usesTcp()
                 && (forbidden.stream().anyMatch(bound -> isBoundAt(bound, endpoint))
-                        || ((limited || application.isContainer())
+                        || ((limited || application.hasContainerAddress())
                                 && ownPorts.contains(port)
                                 && reachesThisHost(host)))) {
             return Verdict.refused(

@@ -156,7 +156,7 @@ final class Members {
                 last.advertiseAddress(),
                 last.applications().stream()
                         .map(application ->
-                                application.isContainer() ? withoutAddress(application, saved) : application)
+                                application.hasContainerAddress() ? withoutAddress(application, saved) : application)
                         .toList(),
                 last.tunnel());
         KnownMember known = byId.get(saved.member().id());

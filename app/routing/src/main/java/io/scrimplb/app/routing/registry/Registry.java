@@ -399,7 +399,7 @@ public final class Registry {
         due.addAll(formerAddresses);
         formerAddresses.clear();
         // Once a container has stopped answering, whatever answers at its address may be another container.
-        plan().addressesOf(definition -> definition.application().isContainer()).stream()
+        plan().addressesOf(definition -> definition.application().hasContainerAddress()).stream()
                 .filter(unreachable::contains)
                 .forEach(due::remove);
         return List.copyOf(due);

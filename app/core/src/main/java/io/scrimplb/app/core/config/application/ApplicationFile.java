@@ -215,6 +215,9 @@ public final class ApplicationFile {
         }
         if (!flag.target().isEmpty()) {
             TARGETS.stream().filter(key -> !changes.has(key)).forEach(changes::putNull);
+            if (!changes.hasNonNull(ApplicationSchema.APPLICATION_PORT.name())) {
+                changes.putNull(LocalTargetSchema.CONTAINER.name());
+            }
         }
         if (changes.hasNonNull(LocalTargetSchema.FILES.name())
                 && present.get(LocalTargetSchema.FILES.name()) instanceof ObjectNode files) {

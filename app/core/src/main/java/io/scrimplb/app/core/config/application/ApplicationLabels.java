@@ -89,6 +89,7 @@ public final class ApplicationLabels {
             String key = label.replaceAll("\\[([0-9]+)]", ".$1");
             String[] parts = key.split("\\.", -1);
             if (LocalTargetSchema.ADDRESS.matches(parts[0])
+                    || LocalTargetSchema.CONTAINER.matches(parts[0])
                     || LocalTargetSchema.FILES.matches(parts[0])
                     || SleepSchema.UNIT.matches(parts[0])) {
                 problem(

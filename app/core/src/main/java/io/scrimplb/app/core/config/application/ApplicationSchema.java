@@ -164,6 +164,7 @@ public final class ApplicationSchema {
     public static final ObjectType APPLICATION = withCommon(
             NAME,
             APPLICATION_PORT,
+            LocalTargetSchema.CONTAINER,
             LocalTargetSchema.ADDRESS,
             LocalTargetSchema.FILES,
             SleepSchema.SLEEP_AFTER,
@@ -331,6 +332,9 @@ public final class ApplicationSchema {
      */
     private static SettingsLayer settings(Values values) {
         SettingsLayer written = SettingsSchema.toLayer(values);
+        if (values.has(LocalTargetSchema.CONTAINER) && values.need(PROTOCOL).usesTcp()) {
+            return written.over(SettingsSchema.forContainer());
+        }
         return values.has(LocalTargetSchema.FILES)
                 ? written.over(SettingsSchema.compression(true, values.origin()))
                 : written;

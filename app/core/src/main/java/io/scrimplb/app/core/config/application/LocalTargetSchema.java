@@ -139,6 +139,12 @@ public final class LocalTargetSchema {
                             + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.")
             .alias("addresses");
 
+    static final Key<String> CONTAINER = Key.of(
+            "container",
+            new ScalarType<>("container name", LocalTargetSchema::containerName),
+            "Docker or Podman container on this machine in which the application listens on 'port'. The container needs"
+                    + " no labels, and may be re-created. Requires 'docker'.");
+
     /** The type of {@link #ADDRESS} for authors who have no right to use this machine's sockets. */
     static final ListType<SocketAddress> NETWORK_ADDRESSES =
             new ListType<>("addresses", new ScalarType<>("host:port", text -> {
@@ -173,6 +179,14 @@ public final class LocalTargetSchema {
             }
         }
         return urls;
+    }
+
+    private static String containerName(String text) throws BadValueException {
+        if (text.length() > NamedEndpoint.MAX_NAME_CHARS || !text.matches("[A-Za-z0-9][\\w.-]*")) {
+            throw new BadValueException(
+                    "must be the name of a container as 'docker ps' shows it, not " + QuotedText.quote(text));
+        }
+        return text;
     }
 
     static Path absolute(String text) throws BadValueException {
@@ -247,7 +261,11 @@ public final class LocalTargetSchema {
         List<Key<?>> places = Stream.<Key<?>>of(ApplicationSchema.APPLICATION_PORT, ADDRESS, FILES)
                 .filter(application::has)
                 .toList();
-        if (places.size() > 1) {
+        if (application.has(CONTAINER) && isLocal(application)) {
+            problems.add(application, CONTAINER, "cannot be set together with 'address' or 'files'; use 'port'");
+        } else if (application.has(CONTAINER) && places.isEmpty()) {
+            problems.add(application, CONTAINER, "requires 'port', the port inside the container");
+        } else if (places.size() > 1) {
             problems.add(
                     application,
                     places.get(1),
@@ -398,6 +416,10 @@ public final class LocalTargetSchema {
 
     /** Returns one definition per address, or the unchanged application if it has no addresses. */
     public static List<Application> atEachAddress(Application application, Values values, AllowedDirs allowed) {
+        if (values.has(CONTAINER)) {
+            return List.of(
+                    application.at(application.applicationPort(), NamedEndpoint.ofContainer(values.need(CONTAINER))));
+        }
         List<Application> endpoints = new ArrayList<>();
         for (SocketAddress address : values.find(ADDRESS).orElse(List.of())) {
             if (address instanceof InetSocketAddress host) {

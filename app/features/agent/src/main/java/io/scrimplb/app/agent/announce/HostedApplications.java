@@ -108,6 +108,7 @@ public final class HostedApplications {
                 sources.stream().map(ApplicationSource::name).toList(),
                 local,
                 new WatchedHosts(InetAddress::getAllByName, Worker.named("host-lookups")),
+                containers,
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);

@@ -3,6 +3,7 @@ package io.scrimplb.app.agent.announce;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.agent.catalogue.AgentProblem;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.ContainerGateways;
@@ -47,6 +48,7 @@ final class OfferedApplications {
     private final Map<String, ApplicationSource.Contents> sources = new LinkedHashMap<>();
     private final LocalApplications local;
     private final WatchedHosts hosts;
+    private final Optional<ContainerWatcher> containers;
     private @Nullable String advertiseAddress;
     private final Problems problems = new Problems();
 
@@ -84,11 +86,13 @@ final class OfferedApplications {
             List<String> sources,
             LocalApplications local,
             WatchedHosts hosts,
+            Optional<ContainerWatcher> containers,
             @Nullable String advertiseAddress,
             TunnelMode tunnel) {
         sources.forEach(name -> this.sources.put(name, ApplicationSource.Contents.EMPTY));
         this.local = local;
         this.hosts = hosts;
+        this.containers = containers;
         this.advertiseAddress = advertiseAddress;
         this.current = new Announcement(1, advertiseAddress, List.of(), false, tunnel);
     }
@@ -254,6 +258,7 @@ final class OfferedApplications {
         Set<LocalApplications.Served> targets = new HashSet<>();
         all.forEach(one -> served(one).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
+        containers.ifPresent(watcher -> watcher.follow(all));
         hosts.follow(all.stream()
                 .flatMap(definition -> Stream.ofNullable(definition.host())
                         .map(host -> new HostPort(host, definition.applicationPort())))
@@ -311,10 +316,17 @@ final class OfferedApplications {
     }
 
     /**
-     * Resolves the host name of the application's server to an IP address, and reports any problem. If there is no
+     * Resolves the application's host name or container to an IP address, and reports any problem. If there is no
      * usable address, the application is returned without one, so that its routes stay reserved.
      */
     private Application resolved(Application application, Consumer<Problem> problem) {
+        if (application.namesContainer()) {
+            if (containers.isPresent()) {
+                return containers.get().locate(application);
+            }
+            problem.accept(AgentProblem.CONTAINERS_NOT_WATCHED.of(application.endpointName(), application.name()));
+            return application.withPort(Application.NO_PORT);
+        }
         NamedEndpoint endpoint = application.endpoint();
         String host = application.host();
         if (endpoint == null || host == null) {

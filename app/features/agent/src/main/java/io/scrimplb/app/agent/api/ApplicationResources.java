@@ -19,6 +19,7 @@ public final class ApplicationResources {
         resources.addAll(LocalApplicationResources.of(host.changes(), documents));
         resources.addAll(DeployResources.of(host.deploys(), host.changes()));
         resources.addAll(new ConfirmationResources(host.containers()).resources());
+        resources.add(new ContainerResource(host.containers(), host.changes()).resource());
         return resources;
     }
 }

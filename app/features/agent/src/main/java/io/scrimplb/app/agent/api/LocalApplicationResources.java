@@ -11,12 +11,13 @@ import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.application.ApplicationFile;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
-import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
@@ -155,7 +156,7 @@ public final class LocalApplicationResources {
                         new Definition(
                                 name,
                                 stored.key().toString(),
-                                stored.content().toPrettyString() + "\n",
+                                DocumentEditor.yaml(stored.content()),
                                 Optional.of(stored.content()),
                                 stored.revision()));
             }
@@ -202,7 +203,8 @@ public final class LocalApplicationResources {
             EditRequest wanted = body(request, EditRequest.class, "{\"text\": \"port: 3000\"}");
             Stored stored = document(name);
             if (stored != null) {
-                return save(request, stored, DocumentContent.read(wanted.text()), wanted.revision());
+                return save(
+                        request, stored, SharedConfigReader.parseStaticBackend(name, wanted.text()), wanted.revision());
             }
             ApplicationFile file =
                     changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);

@@ -95,6 +95,17 @@ public enum AgentProblem implements ProblemCode {
                     "The container {container} of {application} is not running on {machine}.",
                     "Start the container. If it exited unexpectedly, check its log.")
             .withCondition(Problem.DOWN)),
+    CONTAINER_MISSING(error(
+                    "docker",
+                    "A container on {machine} does not exist",
+                    "The container {container} of {application} does not exist on {machine}.",
+                    "Create the container, or correct its name in the application.")
+            .withCondition(Problem.DOWN)),
+    CONTAINERS_NOT_WATCHED(error(
+            "docker",
+            "A container on {machine} is not served",
+            "The container {container} of {application} cannot be found, because Docker support is off.",
+            "Set 'docker: true' in the configuration file, and restart Scrimp LB.")),
     CONTAINER_UNHEALTHY(error(
             "docker",
             "A container on {machine} is not served",
@@ -121,7 +132,7 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} is not served",
             "The container {container} of {application} is not listening on {addresses}.",
             "If the container has finished starting, make the application listen on 0.0.0.0:{port}, or"
-                    + " correct the label scrimp.port.")),
+                    + " correct its 'port' or the label scrimp.port.")),
     CONTAINER_LABEL_INVALID(error(
             "docker",
             "A container on {machine} is not served",

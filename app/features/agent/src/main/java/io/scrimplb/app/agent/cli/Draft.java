@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.cli;
 
 import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.model.schema.DocumentParser;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +21,7 @@ final class Draft {
      *     editor its syntax
      */
     Draft(String original, String text) throws IOException {
-        path = Files.createTempFile("scrimp-", DocumentParser.isYaml(original) ? ".yaml" : ".json");
+        path = Files.createTempFile("scrimp-", original.endsWith(".json") ? ".json" : ".yaml");
         Files.writeString(path, text);
     }
 

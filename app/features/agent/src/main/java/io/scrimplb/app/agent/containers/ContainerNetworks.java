@@ -1,6 +1,8 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.containers.engine.Container;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressRange;
 import java.net.Inet4Address;
@@ -42,7 +44,13 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             InetSocketAddress address,
             boolean plain,
             @Nullable AddressRange network,
-            boolean forwarded) {}
+            boolean forwarded) {
+        /** Returns a copy of the definition that leads to this address. */
+        Application applyTo(Application definition, NamedEndpoint endpoint) {
+            String host = plain ? null : address.getAddress().getHostAddress();
+            return definition.at(address.getPort(), endpoint.at(host, network));
+        }
+    }
 
     /**
      * Returns the address and network of each local interface. The result changes over time, because the container

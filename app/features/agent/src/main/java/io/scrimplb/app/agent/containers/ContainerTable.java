@@ -150,6 +150,8 @@ final class ContainerTable {
     /** When each application lost its last ready container, if that was less than {@link #REPLACEMENT} ago. */
     private final Map<String, Instant> interruptions = new HashMap<>();
 
+    private Set<ContainerTarget> targets = Set.of();
+
     ContainerTable(DockerConfig config, TraefikConfirmation confirmation) {
         this.config = config;
         this.confirmation = confirmation;
@@ -346,7 +348,45 @@ final class ContainerTable {
                     .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.ways.containsKey(port.number()))
                     .forEach(ports::add);
         }
+        for (ContainerTarget target : targets) {
+            entryOf(target)
+                    .filter(entry -> entry.isUp() && !entry.ways.containsKey(target.port()))
+                    .ifPresent(entry -> ports.add(new Port(entry.container, target.port(), target.udp())));
+        }
         return ports;
+    }
+
+    /** Sets the ports to reach in addition to those that labels name. */
+    void setTargets(Set<ContainerTarget> next) {
+        targets = next;
+    }
+
+    /** Returns the addresses of the targets whose containers are ready. */
+    Map<ContainerTarget, Way> targetAddresses() {
+        Map<ContainerTarget, Way> found = new HashMap<>();
+        for (ContainerTarget target : targets) {
+            entryOf(target)
+                    .filter(Entry::isUp)
+                    .map(entry -> entry.ways.get(target.port()))
+                    .ifPresent(way -> found.put(target, way));
+        }
+        return found;
+    }
+
+    /** A name occurs twice if a re-created container was inspected before its predecessor. */
+    private Optional<Entry> entryOf(ContainerTarget target) {
+        return entries.values().stream()
+                .filter(entry -> entry.container.name().equals(target.container()))
+                .max(OLDEST_FIRST);
+    }
+
+    private Optional<Problem> problemOf(ContainerTarget target, Instant now) {
+        String name = target.application();
+        Entry entry = entryOf(target).orElse(null);
+        if (entry == null) {
+            return Optional.of(AgentProblem.CONTAINER_MISSING.of(target.container(), name));
+        }
+        return stopped(name, List.of(entry), now).or(() -> trouble(entry, target, now));
     }
 
     /**
@@ -401,11 +441,13 @@ final class ContainerTable {
                 String name = application.config().name();
                 definitions.add(withOrigin(
                         definition(entry.container, application, entry.wayTo(application)), entry.container, labels));
-                trouble(entry, name, application.config(), now).ifPresent(problems::add);
+                trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
+                        .ifPresent(problems::add);
                 byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
             }
         });
         Collections.reverse(definitions);
+        targets.forEach(target -> problemOf(target, now).ifPresent(problems::add));
 
         Map<String, List<String>> containers = new HashMap<>();
         byApplication.forEach((name, replicas) -> {
@@ -473,9 +515,7 @@ final class ContainerTable {
                     interruptions.containsKey(application.config().name());
             return (beingReplaced ? application.replaced() : application.config()).at(Application.NO_PORT, endpoint);
         }
-        Way way = found.get();
-        String host = way.plain() ? null : way.address().getAddress().getHostAddress();
-        return application.config().at(way.address().getPort(), endpoint.at(host, way.network()));
+        return found.get().applyTo(application.config(), endpoint);
     }
 
     private static Application withOrigin(Application definition, Container container, ContainerLabels labels) {
@@ -502,10 +542,11 @@ final class ContainerTable {
                         arg("container", QuotedText.printable(newest.container.name())), arg("application", name)));
     }
 
-    private Optional<Problem> trouble(Entry entry, String name, Application definition, Instant now) {
+    private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {
+        String name = target.application();
         String container = QuotedText.printable(entry.container.name());
-        int port = definition.applicationPort();
-        boolean tcp = definition.protocol().usesTcp();
+        int port = target.port();
+        boolean tcp = !target.udp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
         List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;

@@ -39,6 +39,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -48,6 +49,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,6 +112,8 @@ public final class ContainerWatcher implements AutoCloseable {
     private final CountDownLatch settled = new CountDownLatch(1);
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile List<String> unconfirmedRoutes = List.of();
+    private volatile List<Container> containers = List.of();
+    private volatile Map<ContainerTarget, Way> targetAddresses = Map.of();
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
@@ -191,6 +195,31 @@ public final class ContainerWatcher implements AutoCloseable {
                 .map(Map.Entry::getKey)
                 .min(Comparator.naturalOrder())
                 .orElse(application);
+    }
+
+    /** Returns all containers of the engine, with or without labels. */
+    public List<Container> containers() {
+        return containers;
+    }
+
+    /** Tracks the containers that these definitions name. A changed address is reported like any other change. Does not block. */
+    public void follow(List<Application> definitions) {
+        Set<ContainerTarget> targets = definitions.stream()
+                .filter(Application::namesContainer)
+                .map(definition -> ContainerTarget.of(definition, definition.endpointName()))
+                .collect(Collectors.toSet());
+        worker.execute(() -> {
+            table.setTargets(targets);
+            update();
+        });
+    }
+
+    /** Returns a {@linkplain #follow followed} definition with its container's address, or without a port if the container is not ready. */
+    public Application locate(Application definition) {
+        Way way = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
+        return way == null
+                ? definition.withPort(Application.NO_PORT)
+                : way.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
     }
 
     /** Schedules an immediate inspection of the given containers. */
@@ -436,7 +465,9 @@ public final class ContainerWatcher implements AutoCloseable {
         problems.addAll(result.problems());
         byApplication = result.containers();
         unconfirmedRoutes = surveyed ? table.confirmationLines() : List.of();
-        List<?> next = List.of(result.applications(), problems);
+        containers = table.containers();
+        targetAddresses = table.targetAddresses();
+        List<?> next = List.of(result.applications(), problems, targetAddresses);
         if (!next.equals(published)) {
             published = next;
             consumer.accept(result.applications(), problems);

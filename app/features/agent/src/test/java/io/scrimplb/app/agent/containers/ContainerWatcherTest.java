@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeout;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -113,6 +114,32 @@ final class ContainerWatcherTest {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
         await().until(() ->
                 applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
+    }
+
+    @Test
+    void aNamedContainerIsFollowedAndItsFormerAddressIsNeverUsedAgain() throws IOException {
+        listen("127.0.0.2");
+        Application wiki = Application.named("wiki").at(port, NamedEndpoint.ofContainer("wiki"));
+        watcher.follow(List.of(wiki));
+        watch(container("wiki", "127.0.0.1", port));
+        await().until(() -> "127.0.0.1".equals(watcher.locate(wiki).host()));
+
+        engine.kill("wiki", 15);
+        settle("first");
+        assertThat(watcher.locate(wiki).hasPort()).isFalse();
+
+        engine.destroy("wiki");
+        engine.run(container("wiki2", "127.0.0.1", port));
+        awaitProblem("The container wiki of wiki does not exist");
+        settle("second");
+        assertThat(watcher.locate(wiki).hasPort()).isFalse();
+
+        engine.run(container("wiki", "127.0.0.2", port).put("Id", "successor"));
+        await().until(() -> "127.0.0.2".equals(watcher.locate(wiki).host()));
+
+        engine.change("successor", json -> json.put("Name", "/archive"));
+        engine.event("successor", "rename");
+        await().until(() -> !watcher.locate(wiki).hasPort());
     }
 
     /** The engine describes the containers in any order. */
