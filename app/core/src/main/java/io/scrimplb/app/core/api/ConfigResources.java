@@ -6,6 +6,7 @@ import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
 import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.store.ConfigStore;
 import io.scrimplb.app.core.store.ConfigurationRules;
@@ -208,8 +209,10 @@ public final class ConfigResources {
     }
 
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
-        String content = DocumentContent.read(request.text()).toString();
-        return changes.save(request, key, Optional.of(content), changes.expected(request, key));
+        ObjectNode content = request.parameter("format").equals(Optional.of("yaml"))
+                ? SharedConfigReader.parseYaml(key.kind(), key.name(), request.text())
+                : DocumentContent.read(request.text());
+        return changes.save(request, key, Optional.of(content.toString()), changes.expected(request, key));
     }
 
     private Reply delete(AdminRequest request, DocumentKey key) throws StoreException {

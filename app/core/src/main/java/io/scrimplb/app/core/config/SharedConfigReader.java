@@ -46,6 +46,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the configuration documents shared by all load balancers, using the schema of the configuration file. Not
@@ -151,16 +152,17 @@ public final class SharedConfigReader {
     }
 
     /**
-     * Converts the YAML or JSON of a static backend to the content of its document.
+     * Converts the YAML or JSON that an operator has written to the content of a document.
      *
      * @throws IllegalArgumentException if the text is invalid; the message has one line per error, with its position
      */
-    public static ObjectNode parseStaticBackend(String name, String text) {
-        String kind = DocumentSchema.STATIC_BACKENDS;
+    public static ObjectNode parseYaml(String kind, String name, String text) {
         ProblemList found = new ProblemList();
         Optional<ConfigNode> parsed = new DocumentParser(kind + "/" + name, found).parse(text, true);
-        parsed.ifPresent(node ->
-                new SharedConfigReader(Result.EMPTY).read(kind, DocumentSchema.STATIC_BACKEND, name, node, 0, found));
+        ObjectType type = typeOf(kind, name, found);
+        if (parsed.isPresent() && type != null) {
+            new SharedConfigReader(Result.EMPTY).read(kind, type, name, parsed.get(), 0, found);
+        }
         if (!found.isEmpty()) {
             throw new IllegalArgumentException(
                     found.list().stream().map(Problem::toString).collect(Collectors.joining("\n")));
@@ -175,9 +177,9 @@ public final class SharedConfigReader {
                 Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 
-    private void document(String kind, String name, String text, long stampMillis) {
+    /** Returns the schema of a document, or reports a problem and returns null if there is none. */
+    private static @Nullable ObjectType typeOf(String kind, String name, ProblemList found) {
         ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
-        ProblemList found = new ProblemList();
         boolean acme = kind.equals(DocumentSchema.DEFAULTS) && name.equals(ACME);
         ObjectType type = acme ? TlsSchema.ACCOUNT : DocumentSchema.KINDS.get(kind);
         if (type == null) {
@@ -192,7 +194,16 @@ public final class SharedConfigReader {
         } else if (kind.equals(DocumentSchema.DEFAULTS) && !name.equals(ALL_APPLICATIONS) && !acme) {
             found.add(
                     origin, "", "unknown document; use " + kind + "/" + ALL_APPLICATIONS + " or " + kind + "/" + ACME);
-        } else {
+            return null;
+        }
+        return type;
+    }
+
+    private void document(String kind, String name, String text, long stampMillis) {
+        ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
+        ProblemList found = new ProblemList();
+        ObjectType type = typeOf(kind, name, found);
+        if (type != null) {
             new DocumentParser(kind + "/" + name, found)
                     .parse(text, false)
                     .map(node -> node.from(origin))

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.dnsprovider;
 
+import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.DnsLookups.Answer;
 import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;
@@ -154,7 +155,8 @@ public final class ChallengeDns {
             store.get().add(record);
         } catch (IOException e) {
             throw new IOException(
-                    "acme.dns cannot create " + record.name() + " in the zone " + record.zone() + ": " + e.getMessage(),
+                    "the DNS provider cannot create " + record.name() + " in the zone " + record.zone() + ": "
+                            + e.getMessage(),
                     e);
         }
     }

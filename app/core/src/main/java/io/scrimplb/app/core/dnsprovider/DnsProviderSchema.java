@@ -129,20 +129,27 @@ public final class DnsProviderSchema {
                         values.need(KEY_NAME),
                         ConfigNames.of(values.need(KEY_ALGORITHM)),
                         values.need(KEY_SECRET)));
-            case CLOUDFLARE ->
-                Optional.of(new DnsProvider.Cloudflare(
-                        url(values, "https://api.cloudflare.com/client/v4"), values.need(TOKEN)));
-            case DIGITALOCEAN ->
-                Optional.of(new DnsProvider.DigitalOcean(
-                        url(values, "https://api.digitalocean.com/v2"), values.need(TOKEN)));
-            case HETZNER ->
-                Optional.of(new DnsProvider.Hetzner(url(values, "https://api.hetzner.cloud/v1"), values.need(TOKEN)));
+            case CLOUDFLARE, DIGITALOCEAN, HETZNER ->
+                withToken(values.need(chosen), values.find(URL), values.need(TOKEN));
             case COMMAND -> Optional.of(new DnsProvider.Command(values.need(COMMAND)));
             case BUILT_IN -> Optional.empty();
         };
     }
 
-    private static URI url(Values values, String usual) {
-        return values.find(URL).orElse(URI.create(usual));
+    /** Returns access to a provider's API, or empty if the provider does not use a token.
+     *
+     * @param url empty for the provider's public API */
+    public static Optional<DnsProvider> withToken(Provider provider, Optional<URI> url, String token) {
+        return switch (provider) {
+            case CLOUDFLARE ->
+                Optional.of(new DnsProvider.Cloudflare(
+                        url.orElse(URI.create("https://api.cloudflare.com/client/v4")), token));
+            case DIGITALOCEAN ->
+                Optional.of(
+                        new DnsProvider.DigitalOcean(url.orElse(URI.create("https://api.digitalocean.com/v2")), token));
+            case HETZNER ->
+                Optional.of(new DnsProvider.Hetzner(url.orElse(URI.create("https://api.hetzner.cloud/v1")), token));
+            case RFC2136, COMMAND, BUILT_IN -> Optional.empty();
+        };
     }
 }

@@ -192,7 +192,7 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     @Test
     void failuresSayWhatAndWhereAndARemovalIsRepeated() throws Exception {
         assertThatThrownBy(() -> dns().add(RECORD))
-                .hasMessage("acme.dns cannot create " + NAME + " in the zone example.com: got status 403");
+                .hasMessage("the DNS provider cannot create " + NAME + " in the zone example.com: got status 403");
         dns().remove(RECORD);
         assertThat(removals).isEqualTo(2);
 

@@ -6,6 +6,7 @@ import io.scrimplb.app.acme.local.LocalCaProblem;
 import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.AcmeSettings;
+import io.scrimplb.app.acme.wildcard.Wildcards;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
@@ -18,6 +19,7 @@ import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Obtains and renews certificates automatically through ACME, or from the built-in CA for local names. */
@@ -32,11 +34,13 @@ public final class AcmeModule implements FeatureModule {
         // Changes to the acme section must take effect only after a restart. The ACME service is created lazily,
         // possibly after a reload, so capture the startup settings for it now.
         LoadBalancerConfig started = balancer.settings();
+        var wildcards = new Wildcards(balancer);
         var acme = new AutomaticCertificates(
                 balancer.config()::tls,
-                AcmeConfig.of(started)::wildcards,
+                () -> Stream.concat(AcmeConfig.of(started).wildcards().stream(), wildcards.names().stream())
+                        .toList(),
                 tls -> new AcmeService(
-                        AcmeSettings.of(AcmeConfig.of(started), tls, () -> challenges(balancer)),
+                        AcmeSettings.of(AcmeConfig.of(started), tls, () -> challenges(balancer), wildcards::providerOf),
                         balancer.certificates(),
                         balancer.metrics(),
                         balancer.peers(),
@@ -44,7 +48,9 @@ public final class AcmeModule implements FeatureModule {
                         balancer.clock()),
                 balancer.isReplacing());
         balancer.extend(acme);
-        balancer.opening().after(balancer.routing(), acme);
+        wildcards.onChange(acme::settingsChanged);
+        balancer.opening().after(balancer.routing(), wildcards);
+        balancer.opening().after(wildcards, acme);
         balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
         // Hand our certificate orders over to another load balancer at the very start of shutdown. The CA's validation
         // requests may still be sent to us, and at that stage we can still answer them.

@@ -45,7 +45,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
 
     /**
      * @param tls supplies the current settings; must not block
-     * @param wildcards supplies {@code acme.wildcards}; must not block
+     * @param wildcards supplies the wildcards to order; must not block
      * @param factory creates the {@link AcmeService}. The result type is {@code Feature} so that the JVM does not load
      *     the service class until it is needed
      * @param replacing whether this process is taking over the clients of another process
@@ -78,6 +78,11 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
 
     @Override
     public void documentsChanged(Configuration documents) {
+        settingsChanged();
+    }
+
+    /** Reads the settings and the wildcards again. Does not block. */
+    void settingsChanged() {
         if (isOn() || service != null) {
             worker.execute(this::follow);
         }

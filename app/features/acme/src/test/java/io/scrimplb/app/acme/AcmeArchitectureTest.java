@@ -6,6 +6,6 @@ import org.junit.jupiter.api.Test;
 final class AcmeArchitectureTest {
     @Test
     void packagesDependOnlyOnThoseBeforeThem() {
-        new PackageTable("io.scrimplb.app.acme", "config", "order", "local", "").check();
+        new PackageTable("io.scrimplb.app.acme", "config", "order", "sealed", "local", "wildcard", "").check();
     }
 }

@@ -225,7 +225,7 @@ class PebbleOrdersIT {
                 pebble.directoryUrl(),
                 Optional.of(pebble.roots()),
                 true,
-                hook.map(DnsHook::new),
+                anyHost -> hook.map(DnsHook::new),
                 challenge,
                 false,
                 80,

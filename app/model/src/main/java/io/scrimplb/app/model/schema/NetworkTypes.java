@@ -112,12 +112,14 @@ public final class NetworkTypes {
     });
 
     /** The names of wildcard certificates, such as {@code *.example.com}. */
-    public static final ListType<String> WILDCARDS = new ListType<>("wildcards", new ScalarType<>("wildcard", text -> {
+    public static final ScalarType<String> WILDCARD = new ScalarType<>("wildcard", text -> {
         if (!text.matches("\\*\\.[^.]+\\..+")) {
             throw new BadValueException("must be a wildcard such as *.example.com, not " + QuotedText.quote(text));
         }
         return domain(text);
-    }));
+    });
+
+    public static final ListType<String> WILDCARDS = new ListType<>("wildcards", WILDCARD);
 
     /** A host name with an optional port, for the {@code Host} header. */
     public static final ScalarType<String> HOST_HEADER = new ScalarType<>("host name", text -> {

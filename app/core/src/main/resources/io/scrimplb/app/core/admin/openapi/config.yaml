@@ -60,6 +60,7 @@ paths:
     put:
       summary: Create or replace a document
       parameters:
+        - {name: format, in: query, schema: {enum: [yaml]}, description: "Reads the body as YAML, and reports errors with their lines"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}

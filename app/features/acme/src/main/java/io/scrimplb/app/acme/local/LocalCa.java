@@ -118,11 +118,10 @@ public final class LocalCa implements AutoCloseable {
 
     /** Starts replication and renewal. Does not block. */
     public void open() {
-        roots.open(this::refresh);
+        roots.shared().open(this::refresh);
         worker.every(CHECK_INTERVAL, () -> {
             waitedForCluster = true;
             restored = Set.of();
-            roots.greetPeers();
             refresh();
         });
     }
@@ -153,8 +152,11 @@ public final class LocalCa implements AutoCloseable {
 
     private void refresh() {
         refreshQueued.set(false);
-        if (roots.usable().isEmpty() && !hadRoot && !wanted.isEmpty() && (roots.isCaughtUp() || waitedForCluster)) {
-            var unused = roots.put(List.of(Root.create(clock.instant())));
+        if (roots.usable().isEmpty()
+                && !hadRoot
+                && !wanted.isEmpty()
+                && (roots.shared().isCaughtUp() || waitedForCluster)) {
+            var unused = roots.shared().put(List.of(Root.create(clock.instant())));
         }
         List<Root> usable = roots.usable();
         if (usable.isEmpty()) {
@@ -224,7 +226,7 @@ public final class LocalCa implements AutoCloseable {
      * @param replace whether to retire the existing root and create another
      */
     public CompletableFuture<Reply> publish(boolean replace) {
-        return roots.awaitCatchUp().thenComposeAsync(caughtUp -> publishNow(replace), worker);
+        return roots.shared().awaitCatchUp().thenComposeAsync(caughtUp -> publishNow(replace), worker);
     }
 
     private CompletableFuture<Reply> publishNow(boolean replace) {
@@ -242,8 +244,9 @@ public final class LocalCa implements AutoCloseable {
                 changes.add(other.withState(Root.State.RETIRED));
             }
         }
-        return roots.put(changes)
-                .thenCompose(sent -> roots.saved())
+        return roots.shared()
+                .put(changes)
+                .thenCompose(sent -> roots.shared().saved())
                 .thenApply(failure -> failure.isPresent()
                         ? Reply.text(503, "the root would be lost in a restart, because " + failure.get())
                         : Reply.json(

@@ -1,5 +1,6 @@
 package io.scrimplb.app.acme.local;
 
+import io.scrimplb.app.acme.sealed.SealedTable;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.JdkCrypto;
@@ -38,7 +39,7 @@ import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
  * @param certificate the certificate as PEM
  * @param key the private key as PEM; encrypted in messages, and empty once the root is retired
  */
-record Root(String certificate, String key, long createdMillis, State state) {
+record Root(String certificate, String key, long createdMillis, State state) implements SealedTable.Entry<Root> {
     /** A root only moves forward through these states. */
     enum State {
         /** Nobody has asked for the certificate, so no client trusts it. */
@@ -159,7 +160,13 @@ record Root(String certificate, String key, long createdMillis, State state) {
         return new Root(certificate, next == State.RETIRED ? "" : key, createdMillis, next);
     }
 
-    Root withKey(String text) {
+    @Override
+    public String secret() {
+        return key;
+    }
+
+    @Override
+    public Root withSecret(String text) {
         return new Root(certificate, text, createdMillis, state);
     }
 

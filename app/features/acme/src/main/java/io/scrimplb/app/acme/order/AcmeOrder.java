@@ -130,7 +130,7 @@ final class AcmeOrder {
     IssuedCertificate run() throws OrderFailure, InterruptedException {
         AcmeSettings settings = context.settings();
         AcmeConfig.Challenge inTurn =
-                DomainValidation.type(settings.challenge(), host, record.streak(), settings.hasDnsProvider());
+                DomainValidation.type(settings.challenge(), host, record.streak(), settings.hasDnsProvider(host));
         Collection<InetAddress> resolved = List.of();
         boolean proxied = false;
         if (settings.check() && inTurn != AcmeConfig.Challenge.DNS_01) {

@@ -3,16 +3,20 @@ package io.scrimplb.app.acme.order;
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -22,7 +26,7 @@ import java.util.function.Supplier;
  * @param directory the CA's directory URL (RFC 8555, 7.1.1)
  * @param authorityRoots a PEM file with the root certificates for the CA's HTTPS endpoint; empty for Java's roots
  * @param privateAuthority whether the CA may receive local names and private addresses
- * @param dns creates and removes DNS records
+ * @param dns returns the solver that creates and removes the DNS records for a host
  * @param challenge how to prove control of a host
  * @param check whether to verify before ordering that the host points to this cluster and responds
  * @param httpPort the port on which the CA fetches HTTP-01 challenges; always 80 for public CAs
@@ -35,7 +39,7 @@ public record AcmeSettings(
         URI directory,
         Optional<Path> authorityRoots,
         boolean privateAuthority,
-        Optional<DnsSolver> dns,
+        Function<String, Optional<DnsSolver>> dns,
         AcmeConfig.Challenge challenge,
         boolean check,
         int httpPort,
@@ -48,16 +52,29 @@ public record AcmeSettings(
     /**
      * @param tls the current TLS settings, which must enable automatic certificates
      * @param ownServers supplies this cluster's name servers. It is not called until the first certificate is ordered
-     */
-    public static AcmeSettings of(AcmeConfig acme, TlsConfig tls, Supplier<TxtStore> ownServers) {
+     * @param ownProviders returns the provider of a wildcard that does not use {@code acme.dns}; must not block */
+    public static AcmeSettings of(
+            AcmeConfig acme,
+            TlsConfig tls,
+            Supplier<TxtStore> ownServers,
+            Function<String, Optional<DnsProvider>> ownProviders) {
+        Function<ChallengeDns.Settings, DnsSolver> solver = dns -> new ProviderSolver(ChallengeDns.of(dns, ownServers));
+        Optional<DnsSolver> configured =
+                acme.dns().map(solver).or(() -> acme.dnsHook().map(DnsHook::new));
+        List<HostPort> resolvers =
+                acme.dns().map(ChallengeDns.Settings::resolvers).orElse(List.of());
         return new AcmeSettings(
                 tls.ordering().email().orElseThrow(),
                 acme.directory().orElse(DEFAULT_DIRECTORY),
                 acme.authorityRoots(),
                 isPrivate(acme),
-                acme.dns()
-                        .<DnsSolver>map(dns -> new ProviderSolver(ChallengeDns.of(dns, ownServers)))
-                        .or(() -> acme.dnsHook().map(DnsHook::new)),
+                host -> ownProviders
+                        .apply(host)
+                        .map(provider -> new ChallengeDns.Settings(Optional.of(provider), Optional.empty(), resolvers))
+                        // A solver has an HTTP client with threads, so create it only for an order.
+                        .<DnsSolver>map(dns ->
+                                (name, value, permitted) -> solver.apply(dns).prepare(name, value, permitted))
+                        .or(() -> configured),
                 acme.challenge(),
                 acme.check(),
                 acme.httpPort(),
@@ -70,8 +87,8 @@ public record AcmeSettings(
      * Returns whether challenge records are created through a DNS provider ({@code acme.dns}). A provider supports
      * several TXT values per name, whereas a {@code dns-hook} program might not.
      */
-    boolean hasDnsProvider() {
-        return dns.filter(ProviderSolver.class::isInstance).isPresent();
+    boolean hasDnsProvider(String host) {
+        return dns.apply(host).filter(solver -> !(solver instanceof DnsHook)).isPresent();
     }
 
     /** Returns whether the configured CA can issue a certificate for a local name. */

@@ -145,7 +145,7 @@ final class CertificateOrders {
      */
     private boolean isRecordInUse(String host) {
         return context.settings().challenge() == AcmeConfig.Challenge.DNS_01
-                && !context.settings().hasDnsProvider()
+                && !context.settings().hasDnsProvider(host)
                 && running.keySet().stream()
                         .anyMatch(other -> DomainValidation.record(other).equals(DomainValidation.record(host)));
     }

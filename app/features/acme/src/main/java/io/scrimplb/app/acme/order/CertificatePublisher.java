@@ -83,7 +83,11 @@ final class CertificatePublisher {
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
         Set<String> valid = state.certificates().validHosts(state.now());
         state.wanted(WantedCertificates.of(
-                        held.keySet(), files, valid, settings.dns().isPresent(), settings.privateAuthority())
+                        held.keySet(),
+                        files,
+                        valid,
+                        host -> settings.dns().apply(host).isPresent(),
+                        settings.privateAuthority())
                 .withOnlyGranted(held));
         List<CertificateEntry> entries = new ArrayList<>();
         Set<String> shown = new HashSet<>();

@@ -170,7 +170,8 @@ final class DomainValidation {
     private DnsSolver.Proof prepare(Dns01Challenge challenge) throws IOException, InterruptedException {
         Optional<Claims> rights = context.rights(host);
         return settings.dns()
-                .orElseThrow()
+                .apply(host)
+                .orElseThrow(() -> new IOException("its DNS provider has been removed"))
                 .prepare(
                         record(host),
                         challenge.getDigest(),

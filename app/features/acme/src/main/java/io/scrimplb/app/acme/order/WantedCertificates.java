@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -89,7 +90,11 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
      * @param privateAuthority whether the operator runs a private CA
      */
     static WantedCertificates of(
-            Set<String> held, Collection<String> files, Set<String> valid, boolean dns, boolean privateAuthority) {
+            Set<String> held,
+            Collection<String> files,
+            Set<String> valid,
+            Predicate<String> dns,
+            boolean privateAuthority) {
         Set<String> inFiles = new HashSet<>(files);
         SortedSet<String> hosts = new TreeSet<>();
         SortedMap<String, Problem> refused = new TreeMap<>();
@@ -104,11 +109,12 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
             boolean covered = CertificateNames.covers(inFiles, host)
                     || (held.contains(wildcard)
                             && valid.contains(wildcard)
-                            && refusal(wildcard, dns, privateAuthority).isEmpty());
+                            && refusal(wildcard, dns.test(wildcard), privateAuthority)
+                                    .isEmpty());
             if (covered) {
                 continue;
             }
-            Optional<Problem> why = refusal(host, dns, privateAuthority);
+            Optional<Problem> why = refusal(host, dns.test(host), privateAuthority);
             if (why.isPresent() && CertificateNames.isLocal(host)) {
                 // The local CA issues this certificate.
                 continue;

@@ -237,10 +237,9 @@ class LocalCaTest {
                     var table = new RootTable(
                             process.peers, process.roster, process.files.file(LocalCa.FILE, ""), worker, peer -> true);
                     table.load();
-                    table.open(() -> {});
-                    worker.every(Duration.ofMinutes(1), table::greetPeers);
+                    table.shared().open(() -> {});
                     return new TableSimulation.Replica(
-                            number -> table.put(List.of(roots.get(number))),
+                            number -> table.shared().put(List.of(roots.get(number))),
                             number -> table.usable().contains(roots.get(number)),
                             table::usable);
                 })

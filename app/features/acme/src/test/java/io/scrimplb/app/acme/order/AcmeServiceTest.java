@@ -45,7 +45,7 @@ class AcmeServiceTest {
                 URI.create("https://authority.invalid/directory"),
                 Optional.empty(),
                 true,
-                Optional.empty(),
+                anyHost -> Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 false,
                 80,

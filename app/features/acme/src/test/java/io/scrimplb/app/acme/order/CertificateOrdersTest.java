@@ -88,7 +88,7 @@ class CertificateOrdersTest {
                 authority,
                 Optional.empty(),
                 false,
-                Optional.of(new DnsHook(Path.of("/bin/true"))),
+                anyHost -> Optional.of(new DnsHook(Path.of("/bin/true"))),
                 challenge,
                 false,
                 80,

@@ -46,7 +46,7 @@ class EarlyRenewalsTest {
                 URI.create("https://authority.example/"),
                 Optional.empty(),
                 false,
-                Optional.empty(),
+                anyHost -> Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 false,
                 80,

@@ -60,7 +60,7 @@ class OrderContextTest {
                 URI.create("https://authority.invalid"),
                 Optional.empty(),
                 true,
-                Optional.empty(),
+                anyHost -> Optional.empty(),
                 AcmeConfig.Challenge.AUTO,
                 true,
                 80,

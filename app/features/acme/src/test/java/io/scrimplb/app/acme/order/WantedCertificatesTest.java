@@ -87,7 +87,7 @@ class WantedCertificatesTest {
                 Set.of("a.example.com", "b.example.com", "x.y.example.com", "example.org"),
                 List.of("*.example.com", "example.org"),
                 Set.of(),
-                false,
+                anyHost -> false,
                 false);
 
         assertThat(wanted.hosts()).containsExactly("x.y.example.com");
@@ -98,11 +98,14 @@ class WantedCertificatesTest {
         Set<String> held = Set.of("*.example.com", "a.example.com", "example.com", "x.y.example.com");
         Set<String> there = Set.of("*.example.com");
 
-        assertThat(WantedCertificates.of(held, List.of(), there, true, false).hosts())
+        assertThat(WantedCertificates.of(held, List.of(), there, anyHost -> true, false)
+                        .hosts())
                 .containsExactly("*.example.com", "example.com", "x.y.example.com");
-        assertThat(WantedCertificates.of(held, List.of(), Set.of(), true, false).hosts())
+        assertThat(WantedCertificates.of(held, List.of(), Set.of(), anyHost -> true, false)
+                        .hosts())
                 .containsExactly("*.example.com", "a.example.com", "example.com", "x.y.example.com");
-        assertThat(WantedCertificates.of(held, List.of(), there, false, false).hosts())
+        assertThat(WantedCertificates.of(held, List.of(), there, anyHost -> false, false)
+                        .hosts())
                 .containsExactly("a.example.com", "example.com", "x.y.example.com");
     }
 
@@ -112,7 +115,8 @@ class WantedCertificatesTest {
                 .mapToObj(i -> "h" + (10_000 + i) + ".example.com")
                 .collect(Collectors.toSet());
 
-        WantedCertificates wanted = WantedCertificates.of(held, List.of(), Set.of("h15999.example.com"), false, false);
+        WantedCertificates wanted =
+                WantedCertificates.of(held, List.of(), Set.of("h15999.example.com"), anyHost -> false, false);
 
         assertThat(wanted.hosts()).hasSize(WantedCertificates.MAX_HOSTS).contains("h15999.example.com");
         assertThat(wanted.refused()).hasSize(WantedCertificates.MAX_HOSTS);
@@ -142,7 +146,7 @@ class WantedCertificatesTest {
                 .mapToObj(i -> "h" + (10_000 + i) + ".example.com")
                 .collect(Collectors.toSet());
 
-        WantedCertificates wanted = WantedCertificates.of(held, List.of(), Set.of(), false, false);
+        WantedCertificates wanted = WantedCertificates.of(held, List.of(), Set.of(), anyHost -> false, false);
 
         assertThat(wanted.hosts()).hasSize(WantedCertificates.MAX_HOSTS);
         assertThat(wanted.refused()).hasSize(3);
@@ -152,9 +156,9 @@ class WantedCertificatesTest {
     void localNamesAreOrderedOnlyFromAPrivateAuthorityAndAreNeverAProblem() {
         Set<String> hosts = Set.of("localhost", "blog.localhost", "nas.lan", "nas.home.arpa", "*.apps.internal");
 
-        assertThat(WantedCertificates.of(hosts, List.of(), Set.of(), true, false))
+        assertThat(WantedCertificates.of(hosts, List.of(), Set.of(), anyHost -> true, false))
                 .isEqualTo(WantedCertificates.NONE);
-        WantedCertificates wanted = WantedCertificates.of(hosts, List.of(), Set.of(), false, true);
+        WantedCertificates wanted = WantedCertificates.of(hosts, List.of(), Set.of(), anyHost -> false, true);
         assertThat(wanted.hosts()).containsExactly("nas.home.arpa", "nas.lan");
         assertThat(wanted.refused()).isEmpty();
     }
@@ -181,7 +185,7 @@ class WantedCertificatesTest {
         Map<String, Claims> held =
                 Map.of("1.2.3.4", guest, "1.2.3.5", guest, "example.com", guest, "[2a01::1]", Claims.UNLIMITED);
 
-        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), false, false)
+        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), anyHost -> false, false)
                 .withOnlyGranted(held);
 
         assertThat(wanted.hosts()).containsExactly("1.2.3.4", "[2a01::1]", "example.com");

@@ -204,7 +204,10 @@ public final class LocalApplicationResources {
             Stored stored = document(name);
             if (stored != null) {
                 return save(
-                        request, stored, SharedConfigReader.parseStaticBackend(name, wanted.text()), wanted.revision());
+                        request,
+                        stored,
+                        SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
+                        wanted.revision());
             }
             ApplicationFile file =
                     changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);

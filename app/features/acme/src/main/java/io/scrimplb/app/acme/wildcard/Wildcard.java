@@ -1,0 +1,39 @@
+package io.scrimplb.app.acme.wildcard;
+
+import io.scrimplb.app.acme.sealed.SealedTable;
+import io.scrimplb.app.core.config.DnsProvider;
+import io.scrimplb.app.core.config.DnsProviderSchema;
+import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import java.util.Comparator;
+import java.util.Optional;
+
+/**
+ * A wildcard and the account that can prove control of it. The entry is only ever replaced as a whole and has no URL, so no later change can send its token elsewhere.
+ *
+ * @param secret the provider's token, or an empty string if the wildcard was removed
+ */
+record Wildcard(String name, Provider provider, String secret, long stampMillis)
+        implements SealedTable.Entry<Wildcard> {
+    static final Comparator<Wildcard> OLDEST_FIRST = Comparator.comparingLong(Wildcard::stampMillis)
+            .thenComparing(Wildcard::provider)
+            .thenComparing(Wildcard::secret);
+
+    boolean isRemoved() {
+        return secret.isEmpty();
+    }
+
+    /** Returns access to the provider's public API, or empty if the wildcard was removed. */
+    Optional<DnsProvider> account() {
+        return isRemoved() ? Optional.empty() : DnsProviderSchema.withToken(provider, Optional.empty(), secret);
+    }
+
+    @Override
+    public Wildcard withSecret(String other) {
+        return new Wildcard(name, provider, other, stampMillis);
+    }
+
+    @Override
+    public String toString() {
+        return "Wildcard[" + name + "]";
+    }
+}

@@ -1,0 +1,113 @@
+package io.scrimplb.app.acme.wildcard;
+
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.AdminRequest;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.RequestRefusedException;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.api.ReplicatedReply;
+import io.scrimplb.app.core.certificates.CertificateNames;
+import io.scrimplb.app.core.config.DnsProviderSchema;
+import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements {@code /api/v1/wildcards}. No response or log line contains a token. Thread-safe. */
+record WildcardResources(Wildcards wildcards) {
+    private static final String PATH = "/api/v1/wildcards";
+    private static final Pattern TOKEN = Pattern.compile("[!-~]{1,1000}");
+    private static final int REPLY_SECONDS = 9;
+    private static final Logger log = LoggerFactory.getLogger(WildcardResources.class);
+
+    record Account(Provider provider, String token) {}
+
+    record Listed(String name, Provider provider) {}
+
+    record Listing(List<Listed> wildcards) {}
+
+    List<Resource> resources() {
+        return List.of(
+                new Resource("GET", PATH, Access.READ, request -> list()),
+                new Resource("PUT", PATH + "/{name}", Access.OPERATE, this::put),
+                new Resource("DELETE", PATH + "/{name}", Access.OPERATE, this::remove));
+    }
+
+    private Reply list() {
+        return Reply.jsonLine(
+                200,
+                new Listing(wildcards.all().stream()
+                        .map(wildcard -> new Listed(wildcard.name(), wildcard.provider()))
+                        .toList()));
+    }
+
+    private Reply put(AdminRequest request) throws RequestRefusedException {
+        String name = name(request);
+        Account account = account(request)
+                .orElseThrow(() -> new RequestRefusedException(
+                        422,
+                        "the provider must be cloudflare, digitalocean or hetzner, and the token must be one word"));
+        if (CertificateNames.isLocal(name)) {
+            return Reply.text(422, name + " is a local name, which gets its certificates from the local CA");
+        }
+        if (wildcards.providerOf(name).isEmpty() && wildcards.all().size() >= Wildcards.MAX_WILDCARDS) {
+            return Reply.text(409, "there are already " + Wildcards.MAX_WILDCARDS + " wildcards; remove one first");
+        }
+        return save(request, name, account);
+    }
+
+    private Reply remove(AdminRequest request) throws RequestRefusedException {
+        return wildcards
+                .find(name(request))
+                .filter(wildcard -> !wildcard.isRemoved())
+                .map(wildcard -> save(request, wildcard.name(), new Account(wildcard.provider(), "")))
+                .orElse(Reply.text(404, "there is no such wildcard; those in acme.wildcards are changed in that file"));
+    }
+
+    private Reply save(AdminRequest request, String name, Account account) {
+        if (request.isDryRun()) {
+            return Reply.text(200, "valid; nothing was changed");
+        }
+        log.info(
+                "{} {} the wildcard {}",
+                request.caller().name(),
+                account.token().isEmpty() ? "removes" : "sets up",
+                name);
+        return wildcards
+                .put(name, account.provider(), account.token())
+                .thenApply(saved -> ReplicatedReply.text(saved, saved.message()))
+                .completeOnTimeout(
+                        Reply.text(503, "the change has not been saved yet; try again"),
+                        REPLY_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
+    }
+
+    private static String name(AdminRequest request) throws RequestRefusedException {
+        try {
+            return NetworkTypes.WILDCARD.parse(request.variable("name"));
+        } catch (BadValueException bad) {
+            throw new RequestRefusedException(422, "the name " + bad.reason());
+        }
+    }
+
+    private static Optional<Account> account(AdminRequest request) {
+        try {
+            return Optional.of(Codec.of(Account.class).decoder().decode(request.text()))
+                    .filter(account -> TOKEN.matcher(account.token()).matches())
+                    .filter(account -> DnsProviderSchema.withToken(
+                                    account.provider(), Optional.empty(), account.token())
+                            .isPresent());
+        } catch (IOException | IllegalArgumentException e) {
+            // The parser's message could quote the token.
+            return Optional.empty();
+        }
+    }
+}

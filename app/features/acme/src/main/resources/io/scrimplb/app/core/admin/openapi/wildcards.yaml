@@ -1,0 +1,51 @@
+paths:
+  /api/v1/wildcards:
+    get:
+      summary: The wildcard certificates that were set up through the API, without their tokens
+      responses:
+        "200":
+          description: The wildcards, ordered by name
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [wildcards]
+                properties:
+                  wildcards:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, provider]
+                      properties:
+                        name: {type: string}
+                        provider: {type: string}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/wildcards/{name}:
+    parameters:
+      - {name: name, in: path, required: true, schema: {type: string}, description: A wildcard such as *.example.com}
+    put:
+      summary: Set up a wildcard certificate, or replace its DNS provider and token. It is ordered while HTTPS is on
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [provider, token]
+              properties:
+                provider: {type: string, enum: [cloudflare, digitalocean, hetzner]}
+                token: {type: string, writeOnly: true}
+      parameters:
+        - {name: dry-run, in: query, schema: {type: boolean}, description: Only validates the change}
+      responses:
+        "200": {description: The change is saved, content: {text/plain: {schema: {type: string}}}}
+        "202": {description: Too few load balancers have saved the change so far, content: {text/plain: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
+    delete:
+      summary: Delete a wildcard's token, and stop renewing its certificate
+      parameters:
+        - {name: dry-run, in: query, schema: {type: boolean}, description: Only validates the change}
+      responses:
+        "200": {description: The change is saved, content: {text/plain: {schema: {type: string}}}}
+        "202": {description: Too few load balancers have saved the change so far, content: {text/plain: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
