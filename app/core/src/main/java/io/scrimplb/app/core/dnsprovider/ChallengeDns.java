@@ -1,6 +1,5 @@
 package io.scrimplb.app.core.dnsprovider;
 
-import io.scrimplb.app.core.config.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.DnsLookups.Answer;
 import io.scrimplb.app.model.schema.HostPort;
 import java.io.IOException;

@@ -92,7 +92,7 @@ final class ConfigReference {
                 inner.removeAll(ApplicationSchema.APPLICATION.keys());
                 table(
                         title,
-                        "The keys of an [application](#application), without `port`, `sleep-after` and `unit`, and these:",
+                        "The keys of an [application](#application), without `port`, `container`, `sleep-after` and `unit`, and these:",
                         inner);
             } else if (titles.containsKey(inner)) {
                 String earlier = titles.get(inner);

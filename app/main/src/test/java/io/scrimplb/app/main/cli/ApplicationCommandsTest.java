@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
+import io.scrimplb.app.agent.containers.ScriptedEngine;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
 import io.scrimplb.app.core.admin.ApiTokenKey;
@@ -333,6 +334,26 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
 
         assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
+    }
+
+    @Test
+    void aContainerWithoutLabelsIsTheTargetUntilAnAddressReplacesIt() throws Exception {
+        ScriptedEngine engine = new ScriptedEngine(directory);
+        running.push(engine);
+        engine.run(ScriptedEngine.container("wiki-1", "127.0.0.1", wiki));
+        engine.listen();
+        balancer.close();
+        configure("docker: {socket: '" + engine.socket() + "'}");
+        startBalancer();
+
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--container", "wiki-1"))
+                .startsWith("0 ");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(scrimp("show", "wiki")).contains("wiki-1").doesNotContain("always-reuse");
+        assertThat(put("wiki", "{\"text\": \"container: wiki-1\"}").text()).contains("requires 'port'");
+
+        assertThat(scrimp("add", "wiki=127.0.0.1:" + wiki)).startsWith("0 ");
+        assertThat(apps.resolve("wiki.yaml")).content().doesNotContain("container");
     }
 
     @Test

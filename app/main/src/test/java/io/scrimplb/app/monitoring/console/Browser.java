@@ -183,21 +183,21 @@ public final class Browser implements AutoCloseable {
     }
 
     /** As on another device. */
-    void size(int width, int height, boolean mobile) {
+    public void size(int width, int height, boolean mobile) {
         driver.executeCdpCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", height, "deviceScaleFactor", mobile ? 2 : 1, "mobile", mobile));
     }
 
     /** As with the setting of the system. */
-    void preferColours(String scheme) {
+    public void preferColours(String scheme) {
         driver.executeCdpCommand(
                 "Emulation.setEmulatedMedia",
                 Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
     }
 
     /** What axe-core rates as serious or critical on the present page, a line each. */
-    List<?> barriers() throws IOException {
+    public List<?> barriers() throws IOException {
         if (run("return window.axe ? true : null") == null) {
             try (InputStream script = Browser.class.getResourceAsStream("/axe.min.js")) {
                 run(new String(Objects.requireNonNull(script).readAllBytes(), StandardCharsets.UTF_8));

@@ -199,12 +199,12 @@ class ConsoleIT {
         cluster.add("weighted");
         open("weighted");
         browser.awaitText("#settings", "Defined in");
-        assertThat(browser.text("#settings")).doesNotContain(".weight");
+        assertThat(browser.text("#settings")).doesNotContain("weight of");
 
         cluster.send("PATCH", "config/static-backends/weighted", "{\"weight\":7}");
 
-        Browser.until("the weight is listed", () -> refreshed("#settings").contains(".weight"));
-        assertThat(browser.text("#settings")).containsPattern("\\.weight\\s+static-backends/weighted\\s+7");
+        Browser.until("the weight is listed", () -> refreshed("#settings").contains("weight of"));
+        assertThat(browser.text("#settings")).containsPattern("weight of \\S+\\s+7");
     }
 
     @Test
@@ -268,7 +268,7 @@ class ConsoleIT {
         browser.type("[name=header-value]", "DENY");
         browser.click("[name=check]");
         browser.type("[name=checkPath]", "/healthz");
-        browser.awaitText("#yaml", "anna: \"$2");
+        browser.awaitText("#yaml", "anna:$2");
         browser.awaitText("#yaml", "path: /healthz");
         String yaml = browser.text("#yaml");
         browser.picture("editor");
@@ -341,11 +341,12 @@ class ConsoleIT {
                 return import('/console/settings.js').then(({ BLANK, settingFields, settingsOf }) => {
                   const before = { health: { path: '/', down: 9 }, filters: [
                     { when: { paths: '/admin' }, allow: '10.0.0.0/8' }, { auth: { 'client-ca': 'x' } }, { allow: 'private' }, { compress: true }] };
-                  const { health, filters } = settingsOf({ ...BLANK, ...settingFields(before), allow: '::1', checkPath: '/up' }, before);
-                  return JSON.stringify([health, ...filters]).replaceAll('"', '');
+                  const changes = settingsOf({ ...BLANK, ...settingFields(before), allow: '::1', checkPath: '/up' }, before);
+                  const { health, allow, filters } = { ...before, ...changes };
+                  return JSON.stringify([health, allow, ...filters]).replaceAll('"', '');
                 });"""))
                 .isEqualTo(
-                        "[{path:/up,down:9},{when:{paths:/admin},allow:10.0.0.0/8},{auth:{client-ca:x}},{allow:[::1]},{compress:true}]");
+                        "[{path:/up,down:9},[::1],{when:{paths:/admin},allow:10.0.0.0/8},{auth:{client-ca:x}},{allow:private},{compress:true}]");
     }
 
     @Test
@@ -373,7 +374,34 @@ class ConsoleIT {
         browser.press("Save");
 
         Browser.until("the header is set", () -> served("diary").contains("DENY"));
-        assertThat(file).hasContent(commented + "  - headers: {response: {set: {X-Frame-Options: DENY}}}\n");
+        assertThat(file).hasContent(commented + "header: [\"X-Frame-Options: DENY\"]\n");
+    }
+
+    @Test
+    void aSharedApplicationIsEditedAsYamlAndItsErrorsHaveLines() throws Exception {
+        cluster.add("written");
+        go("/apps/written/yaml");
+        String text = (String) browser.run("return document.querySelector('textarea').value");
+
+        browser.type("textarea", "# A socket.\naddress: unix:/run/docker.sock\n");
+        browser.awaitText("#verdict", "is a Unix socket");
+        assertThat(browser.text("#verdict")).startsWith("Line 2");
+        browser.type("textarea", text + "allow: 192.0.2.0/24\n");
+        browser.press("Save");
+
+        Browser.until("it is protected", () -> served("written").startsWith("HTTP/1.1 403"));
+    }
+
+    @Test
+    void yamlAddsSettingsToAnApplicationThatIsDefinedElsewhere() throws Exception {
+        cluster.join("remote", "1.0.0");
+        open("remote");
+
+        browser.press("Edit YAML");
+        browser.type("textarea", "allow: 192.0.2.0/24\n");
+        browser.press("Save");
+
+        Browser.until("it is protected", () -> served("remote").startsWith("HTTP/1.1 403"));
     }
 
     @Test
@@ -584,6 +612,7 @@ class ConsoleIT {
                     "",
                     "apps/" + name,
                     "apps/" + name + "/edit",
+                    "apps/" + name + "/yaml",
                     "add",
                     "problems",
                     "machines/add",

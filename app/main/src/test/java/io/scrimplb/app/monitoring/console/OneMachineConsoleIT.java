@@ -56,8 +56,10 @@ class OneMachineConsoleIT {
 
             browser.awaitText("#settings", "192.0.2.0/24");
             browser.picture("one-machine");
-            assertThat(file).hasContent(text.replace("filters:\n", "filters:\n  - allow: [192.0.2.0/24]\n"));
-            assertThat(browser.text("#settings")).contains("filters[0].allow\n" + file, "X-Frame-Options");
+            assertThat(file).hasContent(text + "allow: [192.0.2.0/24]\n");
+            assertThat(browser.text("#settings"))
+                    .contains("allow", "X-Frame-Options")
+                    .doesNotContain("filters[");
             browser.click("#settings summary");
             assertShowsWithoutClusterTerms(browser, "#settings", "first-byte");
             browser.click("nav a[href='#/machines']");

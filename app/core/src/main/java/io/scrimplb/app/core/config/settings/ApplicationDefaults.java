@@ -121,7 +121,11 @@ public final class ApplicationDefaults {
     public List<EffectiveValue> values(Application application, ValueOrigin from) {
         SettingsLayer own = SettingsSchema.toLayer(
                 application.options().settings().written().from(from));
-        return values(merged(application.withSettings(own)));
+        // A container's defaults arrive as part of its definition, although nobody has written them.
+        SettingsLayer defaults = application.hasContainerAddress() ? SettingsSchema.forContainer() : SettingsLayer.NONE;
+        SettingsLayer unchanged =
+                defaults.withKeys(key -> own.find(key, Object.class).equals(defaults.find(key, Object.class)));
+        return values(merged(application.withSettings(unchanged.over(own))));
     }
 
     private static List<EffectiveValue> values(SettingsLayer all) {

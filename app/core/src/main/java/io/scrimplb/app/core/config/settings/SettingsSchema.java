@@ -298,7 +298,7 @@ public final class SettingsSchema {
     }
 
     /** Returns the defaults with which no request is lost while a container is being re-created. */
-    static SettingsLayer forContainer() {
+    public static SettingsLayer forContainer() {
         ValueOrigin origin = ValueOrigin.DEFAULT;
         return toLayer(Mapping.of(
                 origin,

@@ -134,9 +134,10 @@ final class ApplicationDefaultsTest {
         assertThat(names(((ValueType.ObjectType)
                                 ((ValueType.ListType<?>) LoadBalancerSchema.STATIC_BACKENDS.type()).element())
                         .keys()))
-                // Only its own machine can let an application sleep.
+                // Only its own machine can let an application sleep, or find its container.
                 .containsAll(announced.stream()
-                        .filter(key -> !List.of("sleep-after", "unit").contains(key))
+                        .filter(key ->
+                                !List.of("sleep-after", "unit", "container").contains(key))
                         .toList());
         assertThat(backend.version()).isEqualTo("3");
         assertThat(Loading.settings(backend).queue().maxInFlight()).isEqualTo(7);

@@ -7,12 +7,11 @@ import io.scrimplb.app.core.admin.RequestRefusedException;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.config.DnsProviderSchema;
-import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
-import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
-import java.io.IOException;
+import io.scrimplb.io.Json;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -100,12 +99,12 @@ record WildcardResources(Wildcards wildcards) {
 
     private static Optional<Account> account(AdminRequest request) {
         try {
-            return Optional.of(Codec.of(Account.class).decoder().decode(request.text()))
+            return Optional.of(Json.read(request.text(), Account.class))
                     .filter(account -> TOKEN.matcher(account.token()).matches())
                     .filter(account -> DnsProviderSchema.withToken(
                                     account.provider(), Optional.empty(), account.token())
                             .isPresent());
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IllegalArgumentException e) {
             // The parser's message could quote the token.
             return Optional.empty();
         }

@@ -1,8 +1,8 @@
 package io.scrimplb.app.acme.wildcard;
 
 import io.scrimplb.app.acme.sealed.SealedTable;
-import io.scrimplb.app.core.config.DnsProvider;
-import io.scrimplb.app.core.config.DnsProviderSchema.Provider;
+import io.scrimplb.app.core.dnsprovider.DnsProvider;
+import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.Codec;
@@ -11,7 +11,7 @@ import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.TableDefinition;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.routing.balancer.BalancerCore;
+import io.scrimplb.app.roles.balancer.BalancerCore;
 import java.nio.file.Files;
 import java.util.Comparator;
 import java.util.List;

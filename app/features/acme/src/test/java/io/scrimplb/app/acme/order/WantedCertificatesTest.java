@@ -231,7 +231,7 @@ class WantedCertificatesTest {
         Claims guest = new Claims(List.of("a.example.com", "*.example.org"), List.of(PortRange.ALL));
         Map<String, Claims> held = Map.of("*.example.com", guest, "*.example.org", guest);
 
-        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), true, false)
+        WantedCertificates wanted = WantedCertificates.of(held.keySet(), List.of(), Set.of(), anyHost -> true, false)
                 .withOnlyGranted(held);
 
         assertThat(wanted.hosts()).containsExactly("*.example.org");

@@ -324,7 +324,8 @@ final class OfferedApplications {
             if (containers.isPresent()) {
                 return containers.get().locate(application);
             }
-            problem.accept(AgentProblem.CONTAINERS_NOT_WATCHED.of(application.endpointName(), application.name()));
+            problem.accept(AgentProblem.CONTAINERS_NOT_WATCHED.of(
+                    arg("container", application.endpointName()), arg("application", application.name())));
             return application.withPort(Application.NO_PORT);
         }
         NamedEndpoint endpoint = application.endpoint();

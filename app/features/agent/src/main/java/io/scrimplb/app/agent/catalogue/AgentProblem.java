@@ -105,7 +105,7 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "A container on {machine} is not served",
             "The container {container} of {application} cannot be found, because Docker support is off.",
-            "Set 'docker: true' in the configuration file, and restart Scrimp LB.")),
+            "Start Scrimp LB with --docker, as in 'scrimp lb --docker'.")),
     CONTAINER_UNHEALTHY(error(
             "docker",
             "A container on {machine} is not served",

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.BooleanNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -37,6 +38,7 @@ final class AddOptions {
             List.of("/run/php/php-fpm.sock", "/run/php-fpm/www.sock", "/run/php-fpm/php-fpm.sock");
 
     private final CommandContext context;
+    private final Supplier<Optional<String>> container;
     private final Supplier<List<String>> users;
     private final Supplier<List<String>> networks;
     private final Supplier<List<String>> headers;
@@ -52,6 +54,7 @@ final class AddOptions {
     AddOptions(CommandSpec spec, CommandContext context) {
         this.context = context;
         spec.usageMessage().abbreviateSynopsis(true);
+        container = CommandSpecs.option(spec, "NAME", "Uses the port inside this container", "--container");
         users = repeatable(spec, "--password", "USER", "Requires this user's password");
         login = CommandSpecs.option(spec, "NAME", "Requires a login with this entry of 'logins'", "--login");
         networks = repeatable(
@@ -111,6 +114,7 @@ final class AddOptions {
             // A redirect would keep answering all requests, and none would reach the new target.
             keys.removeResponse();
         }
+        container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
         applyEverydayFlags(keys);
         return keys.changes();
     }

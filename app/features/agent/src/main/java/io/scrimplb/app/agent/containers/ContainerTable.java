@@ -384,7 +384,8 @@ final class ContainerTable {
         String name = target.application();
         Entry entry = entryOf(target).orElse(null);
         if (entry == null) {
-            return Optional.of(AgentProblem.CONTAINER_MISSING.of(target.container(), name));
+            return Optional.of(
+                    AgentProblem.CONTAINER_MISSING.of(arg("container", target.container()), arg("application", name)));
         }
         return stopped(name, List.of(entry), now).or(() -> trouble(entry, target, now));
     }

@@ -44,7 +44,7 @@ async function request(method, path, body, revision) {
       method,
       headers,
       cache: 'no-store',
-      body: body && JSON.stringify(body),
+      body: typeof body === 'object' ? JSON.stringify(body) : body,
       signal: AbortSignal.timeout(TIMEOUT),
     });
     text = (await response.text()).trim();
@@ -70,6 +70,12 @@ export const read = path => send('GET', path);
 export const find = path => read(path).catch(error => (error.status === 404 ? null : Promise.reject(error)));
 
 export const applicationPath = name => `applications/${encodeURIComponent(name)}`;
+
+export const filePath = name => `local-applications/${encodeURIComponent(name)}`;
+
+/** The file of an application of this machine; null if it is defined in another way. */
+export const readFile = name =>
+  find(filePath(name)).catch(error => (error.status === 409 ? null : Promise.reject(error)));
 
 export const documentPath = name => `config/${name.split('/').map(encodeURIComponent).join('/')}`;
 

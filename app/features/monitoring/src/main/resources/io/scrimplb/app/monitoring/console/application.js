@@ -158,6 +158,32 @@ function Certificate({ domain }) {
   return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
 }
 
+/** Turns effective values into rows. The values of one filter share a row, which is named after what the filter does. */
+function settingRows(values, endpoints) {
+  const rows = new Map();
+  for (const { key, value, origin } of values) {
+    const [, filter, part, detail] = key.match(/^(filters(?:\[\d+])?)\.([\w-]+)\.?(.*)/) ?? [];
+    const id = `${filter ?? key} ${origin}`;
+    const row = rows.get(id) ?? { id, name: filter ? 'filter' : settingName(key, endpoints), origin, texts: [] };
+    const isCondition = part === 'when' || part === 'unless';
+    if (filter && !isCondition && row.name === 'filter') row.name = part;
+    const label = [part !== row.name && part, detail]
+      .filter(Boolean)
+      .join(' ')
+      .replace(/\[\d+]/g, '');
+    const text = value.replace(/^\[(.+)]$/, '$1');
+    row.texts.push(label ? `${label}: ${text}` : text);
+    rows.set(id, row);
+  }
+  return [...rows.values()];
+}
+
+/** The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel. */
+function settingName(key, endpoints) {
+  const [, address, setting] = key.match(/^endpoints\.(.+)\.(state|weight)$/) ?? [];
+  return address ? `${setting} of ${endpoints.find(endpoint => endpoint.address === address)?.label || address}` : key;
+}
+
 /** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
 function Settings({ application }) {
   const { site } = useContext(Shared);
@@ -170,20 +196,14 @@ function Settings({ application }) {
     useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(
       one => one.value !== null,
     ) ?? [];
-  // The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
-  const shownKeys = new Map(
-    application.endpoints.flatMap(({ address, label }) =>
-      ['state', 'weight'].map(setting => [
-        `endpoints.${address}.${setting}`,
-        `endpoints.${label || address}.${setting}`,
-      ]),
-    ),
-  );
-  const table = rows =>
-    html`<${Table} rows=${rows} rowKey=${one => one.key} none="All settings have their defaults." columns=${[
-      ['Setting', one => lines(shownKeys.get(one.key) ?? one.key, one.origin)],
-      ['Value', one => one.value],
-    ]} />`;
+  const isDefinition = origin => places.length === 1 && [origin, `document ${origin}`].includes(places[0].place);
+  const columns = [
+    ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && row.origin)],
+    ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
+  ];
+  const table = shown => html`
+    <${Table} rows=${settingRows(shown, application.endpoints)} rowKey=${row => row.id} columns=${columns}
+      none="All settings have their defaults." />`;
   return html`
     <${Card} id="settings" title="Settings">
       ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}
@@ -219,6 +239,7 @@ function Summary({ application }) {
             html`
             <div class="buttons">
               <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
+              <a class="button" href="${applicationLink(name)}/yaml">Edit YAML</a>
               <button type="button" onClick=${() => (maintenance ? actions.endMaintenance : actions.startMaintenance)(name)}>
                 ${maintenance ? 'End maintenance…' : 'Maintenance…'}
               </button>

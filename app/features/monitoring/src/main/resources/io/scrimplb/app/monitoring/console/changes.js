@@ -7,10 +7,13 @@ import { Failure, html, notify, openDialog, useFields, useState } from './ui.js'
 const request = ({ method = 'PATCH', document, path = documentPath(document), body, query, revision }, more) =>
   send(method, withQuery(path, { ...query, ...more }), body, revision);
 
+/** Throws the error that a step would cause, and changes nothing. */
+export const validate = step => request(step, { 'dry-run': true });
+
 /** Makes a change. If it has several steps, all are validated first, so that a mistake does not leave it half done. */
 export async function save(steps, comment) {
   const answers = [];
-  if (steps.length > 1) for (const step of steps) await request(step, { 'dry-run': true });
+  if (steps.length > 1) for (const step of steps) await validate(step);
   try {
     for (const step of steps) answers.push(await request(step, { comment: step.document && comment }));
   } finally {

@@ -1,6 +1,7 @@
 // The form that adds or changes an application, with the same as YAML beside it.
-import { applicationPath, find, read, readDocument, send } from './api.js';
+import { applicationPath, filePath, find, read, readDocument, readFile, send } from './api.js';
 import { change, save } from './changes.js';
+import { ContainerPicker } from './containers.js';
 import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { applicationOf, Problems, Routes } from './overview.js';
@@ -12,6 +13,7 @@ import {
   flagOf,
   hasChecks,
   isDocument,
+  isFile,
   routeOf,
   settingFields,
   settingsOf,
@@ -51,29 +53,19 @@ const PROTOCOLS = [
   ['tls', 'TLS passthrough'],
   ['udp', 'UDP'],
 ];
-const HEADER_KINDS = ['response', 'request'].flatMap(message =>
-  [
-    ['set', 'Set in'],
-    ['add', 'Add to'],
-    ['remove', 'Remove from'],
-  ].map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]),
-);
 
 /** Whether a public authority would issue a certificate for a domain by its usual checks. */
 const isPublic = domain =>
   /^[^*]+\.[a-z][\w-]+$/i.test(domain) &&
   !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
 
-/** The file of an application of this machine; null if it is defined in another way. */
-const readFile = name =>
-  find(`local-applications/${encodeURIComponent(name)}`).catch(error =>
-    error.status === 409 ? null : Promise.reject(error),
-  );
-
 /** Reads what the form begins with: its values, and for an existing application the document that holds its settings. */
 async function load(name, { session }) {
   const { machines } = await read('machines');
-  if (!name) return { machines, values: { ...BLANK, place: session.owner ? 'local' : 'address' } };
+  if (!name) {
+    const hasContainers = session.owner && (await read('containers')).containers.length > 0;
+    return { machines, values: { ...BLANK, place: hasContainers ? 'container' : session.owner ? 'local' : 'address' } };
+  }
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
   const [application, document, file] = await Promise.all([
@@ -83,7 +75,7 @@ async function load(name, { session }) {
   ]);
   const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol };
   // Settings that the shared configuration already has for it are changed there.
-  const inFile = Boolean(file?.keys) && !document.content?.filters && !document.content?.health;
+  const inFile = Boolean(file?.keys) && !Object.keys(settingsOf(BLANK, {})).some(key => document.content?.[key]);
   return {
     machines,
     application,
@@ -94,15 +86,19 @@ async function load(name, { session }) {
   };
 }
 
+/** An existing application without a target answers by itself, for example with a redirect. */
+const needsTarget = start => !start.document || Boolean(start.values.target);
+
 /** What is still missing, in words; nothing if the form is complete. */
 function missing(values, start, wantsHttps) {
   const needs = [
+    values.place === 'container' && !values.container.trim() && 'the container',
     !values.name && 'a name',
     values.place === 'redirect'
       ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' &&
         !values.target.trim() &&
-        start.file?.keys?.filters === undefined &&
+        needsTarget(start) &&
         (values.place === 'address' ? 'its address' : 'its port'),
     takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
@@ -111,9 +107,7 @@ function missing(values, start, wantsHttps) {
       values.users.some(user => !user.name || !(user.password || user.hash)) &&
       'user and password',
     speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
-    speaksHttp(values) &&
-      values.headers.some(row => row.name && !row.value && !row.kind.endsWith('remove')) &&
-      'the value of the header',
+    speaksHttp(values) && values.headers.some(row => row.name && !row.value) && 'the value of the header',
   ].filter(Boolean);
   return needs.length ? `Fill in ${list(needs)}.` : null;
 }
@@ -123,10 +117,16 @@ const isRemote = ({ place }) => place === 'new' || place === 'machine';
 /** The step that writes the file of an application of this machine. It names only the keys that have changed, so the others keep their form. */
 function fileStep(values, start, hashOf) {
   const step = body => ({ method: 'POST', path: 'local-applications', body });
-  if (!start.file) return step({ application: flagOf(values), settings: settingsOf(values, {}, hashOf) });
+  if (!start.file)
+    return step({
+      application: flagOf(values),
+      settings: { container: routeOf(values).container, ...settingsOf(values, {}, hashOf) },
+    });
   const keysOf = fields => {
-    const { domains, paths, protocol, 'listen-port': port } = routeOf(fields);
+    const { container, redirect, domains, paths, protocol, 'listen-port': port } = routeOf(fields);
     return {
+      container,
+      redirect,
       domains,
       paths,
       protocol,
@@ -161,20 +161,20 @@ async function hashPasswords({ login, users }, hashes) {
 
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
-  const { name, place } = values;
+  const { name } = values;
   const kind = isDocument(values) ? 'static-backends' : 'applications';
   if (!start.document && (await find(applicationPath(name))))
     throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
   await hashPasswords(values, hashes);
   const { content: before = {}, revision } = start.document ?? (await readDocument(`${kind}/${name}`));
   const hashOf = password => hashes.get(password);
-  const inFile = place === 'local' && (start.inFile ?? true);
+  const inFile = isFile(values) && (start.inFile ?? true);
   const body = { ...before, ...(isDocument(values) && routeOf(values)), ...settingsOf(values, before, hashOf) };
   return [
     !inFile &&
       JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
     wantsHttps && acmeStep(values.email),
-    place === 'local' && fileStep(values, start, hashOf),
+    isFile(values) && fileStep(values, start, hashOf),
   ].filter(Boolean);
 }
 
@@ -182,7 +182,8 @@ function Place({ values, field, machines }) {
   const shared = useContext(Shared);
   const backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
   const places = [
-    shared.session.owner && ['local', 'This machine', shared.site.self],
+    shared.session.owner && ['container', 'A container', 'Pick it from a list'],
+    shared.session.owner && ['local', 'This machine', `A port on ${shared.site.self}`],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
     backends.length > 0 && [
       'machine',
@@ -208,19 +209,23 @@ function Place({ values, field, machines }) {
       html`
       <p class="dim">This load balancer has no secret, so nobody can log in. For a port on this machine, enter an address such as 127.0.0.1:3000.</p>`
     }
-    ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port on this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
+    ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a container, a port on this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
-function Route({ values, field, isNew }) {
+function Route({ values, field, start }) {
+  const isNew = !start.document;
   const { place, protocol } = values;
-  const redirect = place === 'redirect';
+  const redirect = place === 'redirect' || Boolean(start.values.location && !start.values.target);
+  const portHint =
+    place === 'container' ? 'The port inside the container.' : 'The port that your application listens on.';
   const raw = takesWholePort(values);
   const [isUnusual] = useState(protocol !== 'http' || values.listenPort !== '');
   return html`
     <div class="row">
       ${isNew && html`<${Field} label="Name" placeholder=${redirect ? 'www' : 'blog'} required ...${field('name')} />`}
-      ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Requests are balanced across multiple addresses." required ...${field('target')} />`}
-      ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="The port that your application listens on." required ...${field('target')} />`}
+      ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Requests are balanced across multiple addresses." required=${needsTarget(start)} ...${field('target')} />`}
+      ${!isNew && place === 'container' && html`<${Field} label="Container" required ...${field('container')} />`}
+      ${!isDocument(values) && needsTarget(start) && html`<${Field} label="Port" placeholder="3000" hint=${portHint} required ...${field('target')} />`}
     </div>
     <div class="row">
       ${
@@ -233,9 +238,8 @@ function Route({ values, field, isNew }) {
     ${
       redirect
         ? html`
-      <${Field} label="Leads to" placeholder="https://example.com" required ...${field('location')} />
-      <${Check} ...${field('keepPath')}>Keep path and query<//>
-      <${Check} ...${field('permanent')}>Permanent: browsers remember it<//>`
+      <${Field} label="Leads to" placeholder="https://example.com" required ...${field('location')}
+        hint="The redirect is permanent. It keeps the path and query, unless this address has a path." />`
         : html`
       <details open=${isUnusual}>
         <summary>Protocol and public port</summary>
@@ -298,15 +302,13 @@ function Access({ values, field, inherited }) {
     </fieldset>`;
 }
 
+const headerFields = part => html`
+  <${Field} label="Header" placeholder="X-Frame-Options" ...${part('name')} />
+  <${Field} label="Value" placeholder="such as DENY" ...${part('value')} />`;
+
 const Headers = ({ field }) => html`
-  <fieldset><legend>Headers</legend>
-    <${Rows} ...${field('headers')} name="header" blank=${{ kind: 'response set', name: '', value: '' }} fields=${(
-      part,
-      row,
-    ) => html`
-      <${Select} label="Change" options=${HEADER_KINDS} ...${part('kind')} />
-      <${Field} label="Header" placeholder="X-Frame-Options" ...${part('name')} />
-      ${!row.kind.endsWith('remove') && html`<${Field} label="Value" placeholder="such as DENY" ...${part('value')} />`}`} />
+  <fieldset><legend>Headers of responses</legend>
+    <${Rows} ...${field('headers')} name="header" blank=${{ name: '', value: '' }} fields=${headerFields} />
   </fieldset>`;
 
 const Health = ({ values, field }) => html`
@@ -326,13 +328,13 @@ const Health = ({ values, field }) => html`
 function remove({ name, place }, { owner }) {
   change({
     title: `Remove ${name}?`,
-    text: `The application itself keeps running; only its route${place === 'local' ? ' and its file go' : ' goes'}.`,
+    text: `The application itself keeps running; only its route${isFile({ place }) ? ' and its file go' : ' goes'}.`,
     action: `Remove ${name}`,
     danger: true,
     step: () => ({
       method: 'DELETE',
       comment: `Remove ${name}`,
-      ...(owner ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` }),
+      ...(owner ? { path: filePath(name) } : { document: `static-backends/${name}` }),
     }),
     onDone: () => {
       location.hash = '#/';
@@ -344,7 +346,7 @@ function Form({ start, onCommand }) {
   const { site, session } = useContext(Shared);
   const isNew = !start.document;
   const hashes = useRef(new Map()).current;
-  const [values, field] = useFields(start.values);
+  const [values, field, set] = useFields(start.values);
   const [failure, setFailure] = useState(null);
   const [busy, setBusy] = useState(false);
   const { name, place } = values;
@@ -395,6 +397,7 @@ function Form({ start, onCommand }) {
     <form class="columns editor" onSubmit=${submit}>
       <div class="card">
         ${isNew && html`<${Place} values=${values} field=${field} machines=${start.machines} />`}
+        ${isNew && place === 'container' && html`<${ContainerPicker} values=${values} set=${set} />`}
         ${
           place === 'elsewhere'
             ? html`
@@ -402,7 +405,7 @@ function Form({ start, onCommand }) {
             <${Routes} application=${start.application} most=${10} />
             <p class="dim">Change the domain and port where they are defined, as shown on the application page. The settings here apply on top of that definition.</p>
           </div>`
-            : html`<${Route} values=${values} field=${field} isNew=${isNew} />`
+            : html`<${Route} values=${values} field=${field} start=${start} />`
         }
         ${
           offersHttps &&
@@ -421,13 +424,13 @@ function Form({ start, onCommand }) {
           ${lack && html`<p class="dim">${lack}</p>`}
           <${Failure} error=${failure} />
           <div class="buttons">
-            <button class="main" disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
+            <button class="main" disabled=${!ready}>${busy ? 'Saving…' : remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
             <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
             ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`}
           </div>
         <//>
         <${Card} title="Equivalent YAML">
-          <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : place === 'local' && start.file ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.` : 'For a file in apps.d on its machine.'}</p>
+          <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : isFile(values) && start.file ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.` : 'For a file in apps.d on its machine.'}</p>
           <${Copyable} id="yaml" label="the YAML" text=${file || '# Fill in the form.'} />
         <//>
       </div>

@@ -70,7 +70,7 @@ export const quoted = text => (/^[\w.,:@=/-]+$/.test(text) ? text : `'${text.rep
 
 const isScalar = value => typeof value !== 'object';
 const isPlain = text =>
-  /^[a-z/][\w./-]*$|^\d+(ms|s|m|h)$/i.test(text) && !/^(true|false|yes|no|on|off|null|y|n)$/i.test(text);
+  /^[a-z/][\w./-]*$|^[1-9]\d*(ms|s|m|h)?$/i.test(text) && !/^(true|false|yes|no|on|off|null|y|n)$/i.test(text);
 const scalar = value => (typeof value === 'string' && isPlain(value) ? value : JSON.stringify(value));
 
 /** An object as lines of YAML. Keys without a value are left out. */

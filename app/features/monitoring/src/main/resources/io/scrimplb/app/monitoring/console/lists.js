@@ -20,6 +20,7 @@ import {
   useResource,
   useSettled,
 } from './ui.js';
+import { addWildcard, Wildcards } from './wildcards.js';
 
 const ROWS = 100;
 const SOURCES = { acme: 'Automatic', file: 'File', 'local-ca': 'Local CA', 'self-signed': 'Self-signed' };
@@ -42,6 +43,10 @@ function turnOnHttps() {
   });
 }
 
+/** The list is read more often while a certificate is awaited. */
+const certificatePace = ({ certificates }) =>
+  certificates.length && certificates.every(entry => entry['not-after']) ? 10000 : 2000;
+
 export function CertificatesPage({
   route: {
     query: { filter },
@@ -49,7 +54,11 @@ export function CertificatesPage({
 }) {
   const { site } = useContext(Shared);
   const canChange = useCanChange();
-  const resource = useResource(useSettled(withQuery('certificates', { filter, limit: ROWS })), 30000, site.changed);
+  const resource = useResource(
+    useSettled(withQuery('certificates', { filter, limit: ROWS })),
+    certificatePace,
+    site.changed,
+  );
   const daysLeft = one => Math.floor((new Date(one['not-after']) - Date.now()) / 864e5);
   const mark = one =>
     one.problem
@@ -64,6 +73,7 @@ export function CertificatesPage({
   const others = one => one.hosts.filter(host => host !== one.name);
   const tools = html`
     <${Filter} label="Filter" value=${filter} />
+    ${canChange && html`<button type="button" onClick=${() => addWildcard(site.https === 'acme')}>Add a wildcard…</button>`}
     ${canChange && site.https !== 'acme' && html`<button type="button" class="main" onClick=${turnOnHttps}>Turn on HTTPS…</button>`}`;
   return html`
     <${Page} title="Certificates" lead=${site.https === 'acme' && 'The load balancer obtains and renews them automatically.'} tools=${tools}>
@@ -100,6 +110,7 @@ export function CertificatesPage({
             'actions',
           ],
         ]} />
+      <${Wildcards} />
     <//>`;
 }
 

@@ -68,7 +68,15 @@ export function whyNoInvitation({ session, site }) {
 }
 
 /** The command with which a machine joins, with what it needs. */
-export const Invitation = ({ command, 'docker-command': docker, flags = '', expires, hosts, role, warnings = [] }) => html`
+export const Invitation = ({
+  command,
+  'docker-command': docker,
+  flags = '',
+  expires,
+  hosts,
+  role,
+  warnings = [],
+}) => html`
   <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar, write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
   ${warnings.map(warning => html`<p><strong>Warning:</strong> ${warning}</p>`)}
   <p><strong>2. Paste this command.</strong></p>

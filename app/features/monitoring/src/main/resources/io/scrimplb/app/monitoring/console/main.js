@@ -9,6 +9,7 @@ import { BansPage, CertificatesPage, TokensPage } from './lists.js';
 import { MachinesPage } from './machines.js';
 import { headline, OverviewPage, PAGE_SIZE, ProblemsPage } from './overview.js';
 import { RequestsPage } from './requests.js';
+import { SourcePage } from './source.js';
 import {
   currentRoute,
   Failure,
@@ -45,6 +46,7 @@ const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#
 
 /** The entry of the navigation to which an address belongs, its title, and its page. */
 function pageOf([first = '', name, action]) {
+  if (first === 'apps' && action === 'yaml') return ['', name, SourcePage];
   if (first === 'apps' && name) return ['', name, action === 'edit' ? EditorPage : ApplicationPage];
   if (first === 'add') return ['', 'Add an application', EditorPage];
   if (first === 'problems') return ['', 'Problems', ProblemsPage];
@@ -143,7 +145,13 @@ async function logIn({ token, ...credentials }) {
   throw session.error ?? new Error('The token is wrong, or has expired.');
 }
 
-function LoginPage({ ways = [], 'login-url': loginUrl, 'link-command': linkCommand = 'scrimp console', error: first, onSession }) {
+function LoginPage({
+  ways = [],
+  'login-url': loginUrl,
+  'link-command': linkCommand = 'scrimp console',
+  error: first,
+  onSession,
+}) {
   const [values, field] = useFields({ user: '', password: '', token: '' });
   const [error, setError] = useState(first);
   const submit = credentials => event => {

@@ -285,7 +285,7 @@ function Welcome() {
     <section class="card welcome" id="empty">
       <img src="/console/icon.svg" alt="" width="64" height="64" />
       ${site.problems.length ? html`<h2>No application yet</h2>` : html`<h1>No application yet</h1>`}
-      <p>The load balancer on ${site.self} is ready. Give it a domain and the port of an application, on this machine or on another one.</p>
+      <p>The load balancer on ${site.self} is ready. Give it a domain, and pick a container or enter the port of an application.</p>
       ${useCanChange() && html`<a class="button main" href="#/add">Add your first application</a>`}
       <p class="dim">The equivalent command is <code>scrimp add blog=3000,blog.example.com</code></p>
     </section>`;

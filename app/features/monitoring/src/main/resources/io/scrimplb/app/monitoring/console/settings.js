@@ -2,7 +2,7 @@
 import { words } from './format.js';
 import { html } from './ui.js';
 
-/** The fields of a new application. place is local, new, machine, address or redirect; or elsewhere, if a label or another machine defines it. */
+/** The fields of a new application. place is container, local, new, machine, address or redirect; or elsewhere, if a label or another machine defines it. */
 export const BLANK = {
   place: 'local',
   name: '',
@@ -12,8 +12,7 @@ export const BLANK = {
   protocol: 'http',
   listenPort: '',
   location: '',
-  keepPath: true,
-  permanent: true,
+  container: '',
   login: 'none',
   users: [{ name: '', password: '' }],
   service: '',
@@ -28,7 +27,7 @@ export const BLANK = {
   email: '',
 };
 
-const KEPT_PATH = '{path}{query}';
+export const isFile = ({ place }) => place === 'local' || place === 'container';
 
 export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
 export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);
@@ -42,57 +41,38 @@ export const Terms = () =>
 /** A list with one element may be written without brackets. */
 const listOf = value => (value == null ? [] : [value].flat());
 const orNothing = values => (values.length ? values : undefined);
-const hasOnly = (object, ...keys) => typeof object === 'object' && Object.keys(object).every(key => keys.includes(key));
 
-/** The filters that the editor can show, by kind: the first of each that has no condition and no other key. */
-const EDITABLE = {
-  allow: () => true,
-  auth: auth => hasOnly(auth, 'users') || hasOnly(auth, 'login', 'emails', 'groups'),
-  headers: headers => !headers.response?.status,
-  respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
-};
-/** The filters in front of which a new one goes. */
-const BEFORE = { allow: ['auth', 'headers', 'respond', 'rewrite'], auth: ['respond'] };
-const editable = (filters, kind) =>
-  listOf(filters).find(filter => hasOnly(filter, kind) && filter[kind] && EDITABLE[kind](filter[kind]));
+/** Splits 'name: value' at its first colon. */
+const pairOf = text => text.split(/:\s*(.*)/, 2);
 
-function headerRows(headers = {}) {
-  return Object.entries(headers).flatMap(([message, changes]) =>
-    Object.entries(changes).flatMap(([action, names]) =>
-      (action === 'remove' ? listOf(names).map(name => [name, '']) : Object.entries(names)).map(([name, value]) => ({
-        kind: `${message} ${action}`,
-        name,
-        value: String(value),
-      })),
-    ),
-  );
-}
-
-function headersOf(rows) {
-  const headers = {};
-  for (const { kind, name, value } of rows.filter(row => row.name)) {
-    const [message, action] = kind.split(' ');
-    headers[message] ??= {};
-    const changes = headers[message];
-    changes[action] = action === 'remove' ? [...(changes.remove ?? []), name] : { ...changes[action], [name]: value };
-  }
-  return Object.keys(headers).length ? headers : undefined;
-}
-
-/** The fields for the filters and the health check of a document. */
-export function settingFields({ filters, health } = {}) {
-  const auth = editable(filters, 'auth')?.auth;
+/** The fields for the everyday settings and the health check. */
+export function settingFields({ password, login, allow, header, health } = {}) {
+  const users = listOf(password)
+    .map(pairOf)
+    .map(([name, hash]) => ({ name, hash, password: '' }));
   return {
-    login: auth?.users ? 'password' : auth ? 'service' : 'none',
-    users: auth?.users ? Object.entries(auth.users).map(([name, hash]) => ({ name, hash, password: '' })) : BLANK.users,
-    service: auth?.login ?? '',
-    emails: listOf(auth?.emails).join(', '),
-    groups: listOf(auth?.groups).join(', '),
-    allow: listOf(editable(filters, 'allow')?.allow).join(', '),
-    headers: headerRows(editable(filters, 'headers')?.headers),
+    login: users.length ? 'password' : login ? 'service' : 'none',
+    users: users.length ? users : BLANK.users,
+    service: login?.name ?? login ?? '',
+    emails: listOf(login?.emails).join(', '),
+    groups: listOf(login?.groups).join(', '),
+    allow: listOf(allow).join(', '),
+    headers: listOf(header)
+      .map(pairOf)
+      .map(([name, value]) => ({ name, value })),
     check: Boolean(health),
     checkPath: health?.path ?? '',
     checkInterval: health?.interval ?? '',
+  };
+}
+
+function routeFields(keys) {
+  return {
+    domains: listOf(keys.domains ?? keys.domain).join(', '),
+    path: listOf(keys.paths).join(', '),
+    protocol: keys.protocol ?? 'http',
+    listenPort: String(keys['listen-port'] ?? ''),
+    location: keys.redirect ?? '',
   };
 }
 
@@ -100,38 +80,23 @@ export function settingFields({ filters, health } = {}) {
 export function documentFields(content) {
   const port = content.port ?? content['application-port'];
   const addresses = content.addresses ?? content.address ?? (port && `127.0.0.1:${port}`);
-  const respond = !addresses && editable(content.filters, 'respond')?.respond;
   return {
     ...settingFields(content),
-    place: respond ? 'redirect' : 'address',
-    domains: listOf(content.domains ?? content.domain).join(', '),
-    path: listOf(content.paths).join(', '),
+    ...routeFields(content),
+    place: content.redirect && !addresses ? 'redirect' : 'address',
     target: listOf(addresses).join(', '),
-    protocol: content.protocol ?? 'http',
-    listenPort: String(content['listen-port'] ?? ''),
-    ...(respond && {
-      location: respond.location.replace(/\{path}\{query}$/, ''),
-      keepPath: respond.location.endsWith(KEPT_PATH),
-      permanent: [301, 308].includes(Number(respond.status)),
-    }),
   };
 }
 
 /** The fields for where an application in a file runs, and where clients reach it. */
 export function fileFields(keys) {
   const target =
-    keys.port ??
-    keys['application-port'] ??
-    keys.files?.dir ??
-    keys.files ??
-    listOf(keys.address ?? keys.addresses).join(', ');
+    keys.port ?? keys['application-port'] ?? keys.files?.dir ?? keys.files ?? listOf(keys.address).join(', ');
   return {
-    place: 'local',
+    ...routeFields(keys),
+    place: keys.container ? 'container' : 'local',
+    container: keys.container ?? '',
     target,
-    protocol: keys.protocol ?? 'http',
-    listenPort: keys['listen-port'] ?? '',
-    domains: listOf(keys.domains ?? keys.domain).join(', '),
-    path: listOf(keys.paths).join(', '),
   };
 }
 
@@ -152,57 +117,37 @@ export function flagOf(values) {
   ].join(',');
 }
 
-function authOf({ login, users, service, emails, groups }, hashOf) {
-  if (login === 'password')
-    return {
-      users: Object.fromEntries(users.map(user => [user.name, user.password ? hashOf(user.password) : user.hash])),
-    };
-  return login === 'service'
-    ? { login: service, emails: orNothing(words(emails)), groups: orNothing(words(groups)) }
-    : undefined;
-}
-
-function respondOf({ location, keepPath, permanent }, before) {
-  const url = /^(\w+:\/\/|\/)/.test(location.trim()) ? location.trim() : `https://${location.trim()}`;
-  const same = before && [301, 308].includes(Number(before.status)) === permanent;
-  return {
-    status: same ? before.status : permanent ? 308 : 307,
-    location: keepPath ? url.replace(/\/$/, '') + KEPT_PATH : url,
-  };
+function loginOf({ service, emails, groups }) {
+  const limits = { emails: orNothing(words(emails)), groups: orNothing(words(groups)) };
+  return limits.emails || limits.groups ? { name: service, ...limits } : service;
 }
 
 /**
- * The filters and the health check that the fields describe.
+ * The everyday settings and the health check that the fields describe.
  *
  * @param before the document so far
  * @param hashOf gives the hash of a password
  */
 export function settingsOf(values, before, hashOf) {
   const http = speaksHttp(values);
-  const redirect = values.place === 'redirect';
-  const wanted = {
-    allow: orNothing(words(values.allow)),
-    auth: http ? authOf(values, hashOf) : undefined,
-    headers: http ? headersOf(values.headers) : undefined,
-    ...(redirect && { respond: respondOf(values, editable(before.filters, 'respond')?.respond) }),
+  const users = values.login === 'password' ? values.users : [];
+  // The form shows one kind of login, so a second one that was written as YAML stays.
+  const hiddenLogin = users.length && before.password ? before.login : undefined;
+  const httpSettings = {
+    password: orNothing(users.map(user => `${user.name}:${user.password ? hashOf(user.password) : user.hash}`)),
+    login: values.login === 'service' ? loginOf(values) : hiddenLogin,
+    header: orNothing(values.headers.filter(row => row.name).map(row => `${row.name}: ${row.value}`)),
   };
-  let filters = listOf(before.filters);
-  for (const [kind, value] of Object.entries(wanted)) {
-    const old = editable(filters, kind);
-    const now = value ? [{ [kind]: value }] : [];
-    // Filters run in their order. Protection behind a filter that answers would never be asked.
-    const first = filters.findIndex(filter => BEFORE[kind]?.some(later => later in filter));
-    const at = first < 0 ? filters.length : first;
-    filters = old
-      ? filters.flatMap(filter => (filter === old ? now : filter))
-      : [...filters.slice(0, at), ...now, ...filters.slice(at)];
-  }
   const health = {
     ...before.health,
     path: (http && values.checkPath) || undefined,
     interval: values.checkInterval || undefined,
   };
-  return { health: values.check && hasChecks(values) ? health : undefined, filters: orNothing(filters) };
+  return {
+    allow: orNothing(words(values.allow)),
+    ...(http ? httpSettings : { password: undefined, login: undefined, header: undefined }),
+    health: values.check && hasChecks(values) ? health : undefined,
+  };
 }
 
 /** The keys that say where an application runs and where clients reach it, as a file has them. */
@@ -214,7 +159,7 @@ export function routeOf(values) {
     place === 'redirect' || !target
       ? {}
       : place === 'address'
-        ? { addresses: words(target), address: undefined, port: undefined, 'application-port': undefined }
+        ? { address: words(target), port: undefined, 'application-port': undefined }
         : /^\d+$/.test(target)
           ? { port: Number(target) }
           : /^\.?\//.test(target)
@@ -225,7 +170,9 @@ export function routeOf(values) {
     domains: orNothing(domainsOf(values)),
     paths: orNothing(pathsOf(values)),
     addresses: undefined,
+    container: (place === 'container' && values.container.trim()) || undefined,
     ...where,
+    ...(values.location.trim() && (place === 'redirect' || !target) && { redirect: values.location.trim() }),
     protocol: protocol === 'http' || place === 'redirect' ? undefined : protocol,
     'listen-port': listenPort ? Number(listenPort) : undefined,
   };

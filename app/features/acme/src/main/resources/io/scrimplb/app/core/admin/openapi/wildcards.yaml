@@ -22,7 +22,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/wildcards/{name}:
     parameters:
-      - {name: name, in: path, required: true, schema: {type: string}, description: A wildcard such as *.example.com}
+      - {name: name, in: path, required: true, schema: {type: string}, example: "*.example.com"}
     put:
       summary: Set up a wildcard certificate, or replace its DNS provider and token. It is ordered while HTTPS is on
       requestBody:
@@ -35,6 +35,7 @@ paths:
               properties:
                 provider: {type: string, enum: [cloudflare, digitalocean, hetzner]}
                 token: {type: string, writeOnly: true}
+            example: {provider: hetzner, token: replace-this-with-your-token}
       parameters:
         - {name: dry-run, in: query, schema: {type: boolean}, description: Only validates the change}
       responses:

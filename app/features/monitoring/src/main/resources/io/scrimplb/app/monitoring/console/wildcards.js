@@ -1,0 +1,88 @@
+// Wildcard certificates and their DNS providers. The API takes a token, but never returns it.
+import { send } from './api.js';
+import { ask, change, save } from './changes.js';
+import { acmeStep, Terms } from './settings.js';
+import { Card, Field, html, Select, Table, useCanChange, useResource } from './ui.js';
+
+/** The name of each provider, and how to get a token from it. */
+const PROVIDERS = {
+  cloudflare: ['Cloudflare', 'It needs the permissions Zone Read and DNS Edit for this zone.'],
+  digitalocean: ['DigitalOcean', 'It needs the scopes to read, create and delete domain records.'],
+  hetzner: ['Hetzner', 'It needs read and write access to the project that has this zone.'],
+};
+
+const pathOf = name => `wildcards/${encodeURIComponent(name)}`;
+const accountStep = (name, { provider, token }) => ({
+  method: 'PUT',
+  path: pathOf(name),
+  body: { provider, token: token.trim() },
+});
+
+const accountFields = field => html`
+  <${Select} label="DNS provider" options=${Object.entries(PROVIDERS).map(([id, [name]]) => [id, name])} ...${field('provider')} />
+  <${Field} label="API token" type="password" autocomplete="new-password" required ...${field('token')}
+    hint="${PROVIDERS[field('provider').value][1]} It is never shown again." />`;
+
+/** @param isHttpsOn whether certificates are already ordered automatically */
+export function addWildcard(isHttpsOn) {
+  ask({
+    title: 'Add a wildcard certificate',
+    text: 'One certificate covers all names directly below a domain. They need not be reachable from the internet, and stay out of the public certificate logs.',
+    initial: { domain: '', provider: 'cloudflare', token: '', email: '' },
+    fields: field => html`
+      <${Field} label="Domain" placeholder="*.example.com" required ...${field('domain')} />
+      ${accountFields(field)}
+      ${
+        !isHttpsOn &&
+        html`<${Field} label="Your email address" type="email" required ...${field('email')}
+        hint=${html`This turns on HTTPS for all applications. <${Terms} />`} />`
+      }`,
+    action: 'Get the certificate',
+    act(values) {
+      const name = values.domain.trim().replace(/^(\*?\.)?/, '*.');
+      // The wildcard comes first, so that the names below it are never ordered one by one.
+      return save([accountStep(name, values), ...(isHttpsOn ? [] : [acmeStep(values.email)])], `Add ${name}`);
+    },
+  });
+}
+
+function replaceToken({ name, provider }) {
+  ask({
+    title: `Replace the token of ${name}`,
+    initial: { provider, token: '' },
+    fields: accountFields,
+    action: 'Save token',
+    async act(values) {
+      await save([accountStep(name, values)], `Replace the token of ${name}`);
+      // This retries a failed order. It is refused if the certificate is new, which is no error here.
+      return send('POST', `certificates/${encodeURIComponent(name)}/renew`).then(
+        ({ message }) => message,
+        () => null,
+      );
+    },
+  });
+}
+
+function remove({ name }) {
+  change({
+    title: `Remove ${name}?`,
+    text: 'Its token is deleted. Each name below it then gets its own certificate, and appears in the public certificate logs.',
+    action: 'Remove',
+    danger: true,
+    step: () => ({ method: 'DELETE', path: pathOf(name), comment: `Remove ${name}` }),
+  });
+}
+
+export function Wildcards() {
+  const wildcards = useResource('wildcards', 30000).data?.wildcards ?? [];
+  const buttons = wildcard => html`
+    <button type="button" aria-label="Replace token of ${wildcard.name}" onClick=${() => replaceToken(wildcard)}>Replace token…</button>
+    <button type="button" aria-label="Remove ${wildcard.name}" onClick=${() => remove(wildcard)}>Remove…</button>`;
+  const columns = [
+    ['Wildcard', ({ name }) => html`<strong>${name}</strong>`],
+    ['DNS provider', ({ provider }) => PROVIDERS[provider][0]],
+    useCanChange() && ['Actions', buttons, 'actions'],
+  ];
+  if (!wildcards.length) return null;
+  return html`<${Card} id="wildcards" title="Wildcards"><${Table} rows=${wildcards} rowKey=${({ name }) => name} columns=${columns} /><//>`;
+}
