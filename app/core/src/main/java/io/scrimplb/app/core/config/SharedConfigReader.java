@@ -161,7 +161,9 @@ public final class SharedConfigReader {
         Optional<ConfigNode> parsed = new DocumentParser(kind + "/" + name, found).parse(text, true);
         ObjectType type = typeOf(kind, name, found);
         if (parsed.isPresent() && type != null) {
-            new SharedConfigReader(Result.EMPTY).read(kind, type, name, parsed.get(), 0, found);
+            SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
+            reader.applications = new HashMap<>();
+            reader.read(kind, type, name, parsed.get(), 0, found);
         }
         if (!found.isEmpty()) {
             throw new IllegalArgumentException(

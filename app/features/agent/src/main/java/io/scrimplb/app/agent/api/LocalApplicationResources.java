@@ -23,6 +23,7 @@ import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -192,7 +193,7 @@ public final class LocalApplicationResources {
                     : save(
                             request,
                             stored,
-                            ApplicationFile.changedKeys(stored.content(), flag, settings),
+                            () -> ApplicationFile.changedKeys(stored.content(), flag, settings),
                             wanted.revision());
         });
     }
@@ -206,7 +207,7 @@ public final class LocalApplicationResources {
                 return save(
                         request,
                         stored,
-                        SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
+                        () -> SharedConfigReader.parseYaml(stored.key().kind(), name, wanted.text()),
                         wanted.revision());
             }
             ApplicationFile file =
@@ -244,12 +245,13 @@ public final class LocalApplicationResources {
         return Reply.json(200, new Added(change.replaces(), served.urls(), served.localHttps(), served.notes(), path));
     }
 
-    private Reply save(AdminRequest request, Stored before, ObjectNode content, Optional<String> revision)
+    private Reply save(AdminRequest request, Stored before, Supplier<ObjectNode> changed, Optional<String> revision)
             throws ApplicationChanges.RefusedException {
         String place = before.key().toString();
         if (revision.filter(seen -> !seen.equals(before.revision())).isPresent()) {
             return outdated(place);
         }
+        ObjectNode content = changed.get();
         documents.orElseThrow().check(before, content);
         if (request.isDryRun()) {
             return validated();

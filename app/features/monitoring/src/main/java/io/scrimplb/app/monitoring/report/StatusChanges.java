@@ -101,7 +101,7 @@ final class StatusChanges {
                                 application.endpoints().isEmpty()
                                         ? ""
                                         : application.endpoints().get(0).machine()),
-                        "has appeared on "
+                        (application.endpoints().isEmpty() ? "has appeared" : "has appeared on ")
                                 + application.endpoints().stream()
                                         .map(StatusChanges::place)
                                         .distinct()

@@ -174,8 +174,12 @@ final class UsageLedger {
         Set<Account> present = Collections.newSetFromMap(
                 new IdentityHashMap<>(status.applications().size()));
         for (ApplicationStatus application : status.applications()) {
+            // The address of a new application may still be looked up, and it did not exist for most of the interval.
+            boolean isArriving = seconds > 0
+                    && !accounts.containsKey(application.name())
+                    && application.endpoints().isEmpty();
             Account account = account(application.name());
-            account.state = closed.test(application.name())
+            account.state = isArriving || closed.test(application.name())
                     ? State.UNCOUNTED
                     : isAvailable(application) ? State.UP : State.DOWN;
             account.absentSeconds = 0;

@@ -89,11 +89,16 @@ async function load(name, { session }) {
 /** An existing application without a target answers by itself, for example with a redirect. */
 const needsTarget = start => !start.document || Boolean(start.values.target);
 
+/** As with labels, a container must not get the requests for all unknown hosts by accident. */
+const needsDomain = (values, start) =>
+  !start.document && values.place === 'container' && !takesWholePort(values) && !values.path && !values.listenPort;
+
 /** What is still missing, in words; nothing if the form is complete. */
 function missing(values, start, wantsHttps) {
   const needs = [
     values.place === 'container' && !values.container.trim() && 'the container',
     !values.name && 'a name',
+    needsDomain(values, start) && !values.domains.trim() && 'a domain',
     values.place === 'redirect'
       ? !values.location.trim() && 'the redirect target'
       : values.place !== 'elsewhere' &&
@@ -231,7 +236,7 @@ function Route({ values, field, start }) {
       ${
         !raw &&
         html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
-        hint="Leave empty to match any domain." ...${field('domains')} />`
+        hint=${needsDomain(values, start) ? 'Separate several with commas.' : 'Leave empty to match any domain.'} ...${field('domains')} />`
       }
       ${speaksHttp(values) && html`<${Field} label="Path (optional)" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`}
     </div>
@@ -412,6 +417,7 @@ function Form({ start, onCommand }) {
           html`
           <fieldset><legend>HTTPS</legend>
             <${Check} ...${field('https')}>Get certificates automatically, for all applications<//>
+            <small>For a wildcard certificate, leave this off and continue on the Certificates page.</small>
             ${values.https && html`<${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`}
           </fieldset>`
         }

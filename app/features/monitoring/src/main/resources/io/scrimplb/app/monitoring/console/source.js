@@ -39,11 +39,11 @@ function documentSource(document, { content = {}, revision }, lead) {
 async function load(name, { owner }) {
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content)
-    return documentSource(`static-backends/${name}`, whole, 'Saved in the shared configuration, without comments.');
+    return documentSource(`static-backends/${name}`, whole, 'Changes go to the shared configuration, which keeps no comments.');
   const file = owner && (await readFile(name));
   if (file) {
     const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
-    return { text: file.text, lead: `Saved in ${file['defined-in']}.`, step };
+    return { text: file.text, lead: `Changes go to ${file['defined-in']}.`, step };
   }
   const [settings] = await Promise.all([readDocument(`applications/${name}`), read(applicationPath(name))]);
   return documentSource(
@@ -57,7 +57,7 @@ async function load(name, { owner }) {
 function errorsOf(failure) {
   return failure.message.split('\n').map(text => {
     const [, line, message = text] = text.match(/^[^:]+:(\d+):\d+:? (.*)/) ?? [];
-    return { line: Number(line), message };
+    return { line: Number(line), message: message.replace(/^filters\[\d+]\./, '') };
   });
 }
 
