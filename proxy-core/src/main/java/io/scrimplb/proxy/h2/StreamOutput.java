@@ -12,6 +12,12 @@ import org.jspecify.annotations.Nullable;
  * counted.
  */
 final class StreamOutput {
+    /**
+     * Flow control does not cover heads, and an endpoint may send any number of interim ones. After so many bytes without
+     * data, a stream therefore waits for the socket.
+     */
+    private static final int MAX_UNCONTROLLED_BYTES = 64 * 1024;
+
     private final H2Connection<?> connection;
     private final Http2Stream stream;
     private boolean ended;
@@ -133,7 +139,10 @@ final class StreamOutput {
 
     /** Returns whether new data could be sent promptly. If not, {@link #unblocked} reports when writing can resume. */
     boolean isWritable() {
-        boolean writable = !closed && connection.codec().canSend(stream, queuedBytes);
+        boolean headsPileUp = writtenBytes == 0
+                && bytesOut > MAX_UNCONTROLLED_BYTES
+                && !connection.context().channel().isWritable();
+        boolean writable = !closed && !headsPileUp && connection.codec().canSend(stream, queuedBytes);
         if (!writable && !blocked) {
             blocked = true;
             connection.blocked();
