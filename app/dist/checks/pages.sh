@@ -36,7 +36,7 @@ prepare_follower() {
 # Sites of each kind that a later page could harm.
 add_protected_sites() {
   quietly on follower docker run --detach --stop-signal KILL --restart always --label scrimp.domains=container.example.com \
-    --label scrimp.filters.0.allow=10.0.0.0/8 hello
+    --label scrimp.allow=10.0.0.0/8 hello
   quietly on follower sh -ec 'echo secret | scrimp add blog --password anna; scrimp add other=8083,other.example.com'
   check_sites "the preparation"
   same "the sites before the other pages" "2 sites, 1 of them protected" "$sites"

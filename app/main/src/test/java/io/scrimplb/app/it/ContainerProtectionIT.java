@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag(Part.SCENARIOS)
 class ContainerProtectionIT {
     private static final String HASH = "$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.";
-    private static final String PASSWORD = "scrimp.filters.0.auth.users.anna=" + HASH;
+    private static final String PASSWORD = "scrimp.password=anna:" + HASH;
     private static final String DOMAIN = "scrimp.domains=a.test";
     private static final String RULE = "traefik.http.routers.web.rule=Host(`a.test`)";
     private static final String LOGIN = "traefik.http.middlewares.login.basicauth.users=anna:" + HASH;

@@ -225,7 +225,7 @@ class MistakesIT {
     @Tag(Part.SCENARIOS)
     void anApplicationThatAsksForPort22IsRefusedWhileTheOthersAreRouted() throws Exception {
         Site site = new Site(rig, directory);
-        Site.Balancer balancer = site.balancer();
+        Site.Balancer balancer = site.balancer(config -> config.put("allowed-listen-ports", "8000-8999"));
         TestEndpoint origin = rig.closing(TestEndpoint.named("good"));
         int listen = Ports.listen();
         rig.scrimp(

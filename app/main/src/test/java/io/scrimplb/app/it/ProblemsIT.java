@@ -465,6 +465,7 @@ class ProblemsIT {
         admins.put(name, admin);
         ObjectNode config = site.member(admin.port()).put("cluster-secret", secret.reveal());
         ObjectNode own = config.putObject("load-balancer-config")
+                .put("allowed-listen-ports", "8000-8999")
                 .put("state-dir", directory.resolve(name).toString());
         own.putObject("alerts").putArray("webhooks").add(webhook);
         change.accept(own);

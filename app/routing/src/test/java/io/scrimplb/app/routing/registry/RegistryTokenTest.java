@@ -5,8 +5,11 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.routing.planner.ClaimPolicy;
+import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.ListenerSpec;
@@ -81,6 +84,17 @@ class RegistryTokenTest {
                 .asString()
                 .endsWith(
                         " needs port 8080, which its join token does not allow. The token covers 443, 8100-8200. Hint: Use another listen-port or another token.");
+    }
+
+    @Test
+    void byDefaultATokenGetsAnUnusualPortOnlyIfItNamesIt() {
+        TestCluster usual = new TestCluster(List.of());
+        usual.registry.policy(TestCluster.policy(
+                new ClaimPolicy(List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF)));
+        usual.limited("named", ports(PortRange.of(2222)), httpAt(2222, "git", "git.example.com"));
+        usual.limited("unnamed", domains("*"), httpAt(22, "ssh", "ssh.example.com"));
+
+        assertThat(usual.routes()).containsExactly("2222 git.example.com / git");
     }
 
     @Test
