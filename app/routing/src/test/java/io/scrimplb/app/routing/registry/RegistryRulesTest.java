@@ -71,7 +71,7 @@ class RegistryRulesTest {
     void oneThatOnlySometimesRespondsNeedsOne() {
         cluster.backend("web", blog(Application.NO_PORT, "{'when': {'paths': '/a'}, 'respond': 404}"));
 
-        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("needs either ''port''"));
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("needs either 'port'"));
     }
 
     @Test
