@@ -164,7 +164,8 @@ class VocabularyTest {
         int free = RefusingAddress.portForLater();
 
         assertThat(scrimp("add", "raw=" + target + "/tcp@" + free)).contains("" + free);
-        await().untilAsserted(() -> assertThat(get(free, "raw", "/")).contains("path=/"));
+        await().ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> assertThat(get(free, "raw", "/")).contains("path=/"));
     }
 
     @Test
