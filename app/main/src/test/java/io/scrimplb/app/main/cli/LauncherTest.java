@@ -94,7 +94,7 @@ class LauncherTest {
     void commandsInTheImageUseTheFileOfTheRunningProcess(String arguments) throws Exception {
         write(
                 "drop-root",
-                Files.readString(Path.of("docker", "drop-root"))
+                Files.readString(Path.of("dist", "docker", "drop-root"))
                         .replace("/proc/", "proc/")
                         .replace("/var/run/", "run/")
                         .replace("/usr/bin/scrimp", "./print"));

@@ -340,7 +340,8 @@ class RemoveClosedPathsTest {
                 both.forEach(lb -> lb.awaitAdmin(CLOSED));
             }
 
-            assertThat(host.scrimp("remove", "admin")).startsWith("0 reopened the routes of admin");
+            assertThat(host.scrimp("remove", "admin"))
+                    .startsWith(round == 0 ? "0 reopened the routes of admin" : "0 removed admin");
 
             both.forEach(lb -> lb.awaitAdmin(OPEN));
         }
