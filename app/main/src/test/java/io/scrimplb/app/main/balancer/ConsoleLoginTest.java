@@ -107,7 +107,8 @@ final class ConsoleLoginTest {
                 .singleElement()
                 .asString()
                 .contains("default-src 'none'", "script-src 'self'");
-        assertThat(ask("GET" + SESSION, "").json()).hasToString("{\"ways\":[\"link\",\"token\"]}");
+        assertThat(ask("GET" + SESSION, "").json())
+                .hasToString("{\"link-command\":\"scrimp console\",\"ways\":[\"link\",\"token\"]}");
         for (String path : List.of("/metrics", "/readyz", "/healthz", "/api/v1/status", "/api/v1/config", "/nothing")) {
             assertThat(ask("GET " + path, "").status()).as(path).isEqualTo(401);
             assertThat(ask("GET " + path, "", bearer(ADMIN_TOKEN)).status())
