@@ -175,7 +175,7 @@ class SecretCommandsTest {
         assertThat(run("token", "create")).isEqualTo(3);
         assertThat(err.toString().lines())
                 .containsExactly(
-                        "scrimp: creating a token requires the cluster secret: run this as the load balancer's user or with sudo. Alternatively, pass the load balancer's configuration with -c FILE, or set SCRIMP_CLUSTER_SECRET or"
+                        "scrimp: creating a token requires the cluster secret: run this as the user that runs Scrimp LB or with sudo. Alternatively, pass the load balancer's configuration with -c FILE, or set SCRIMP_CLUSTER_SECRET or"
                                 + " SCRIMP_CLUSTER_SECRET_FILE");
         assertThat(out.toString()).isEmpty();
     }

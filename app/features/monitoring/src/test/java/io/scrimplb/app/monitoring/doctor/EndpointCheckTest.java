@@ -81,7 +81,7 @@ class EndpointCheckTest {
     @Test
     void theLimitOfOpenFilesHasToBeEnoughForTheConnections() {
         assertThat(ProcessCheck.files(100, 1_024, 20_000).severity()).isEqualTo(Problem.Severity.WARNING);
-        assertThat(ProcessCheck.files(100, 1_024, 20_000).hint()).contains("LimitNOFILE=40500");
+        assertThat(ProcessCheck.files(100, 1_024, 20_000).hint()).contains("ulimit -n 40500");
         assertThat(ProcessCheck.files(1_000, 1_024, 100).severity()).isEqualTo(Problem.Severity.ERROR);
         assertThat(ProcessCheck.files(100, 65_536, 20_000).severity()).isEqualTo(Problem.Severity.OK);
     }
