@@ -14,9 +14,9 @@ check_compose() {
   check_compose_console
   check_compose_protection
   check_compose_backup
-  check_compose_upgrade
   check_compose_second_machine
   check_health_check_cost
+  check_compose_upgrade
   shut_down home
   shut_down server
   ip -n internet link delete server
@@ -144,6 +144,7 @@ check_compose_sites() {
 
   in_network server python3 "$checks/compose.py" serve 172.17.0.1 3000 2>/dev/null &
   quietly compose_prints 'write host.docker.internal:3000' 'scrimp add wiki=3000,wiki.example.com'
+  quietly compose_prints 'listen on 172.17.0.1' 'scrimp add closed=host.docker.internal:3999,closed.example.com; scrimp remove closed'
   follow_compose 'Serve a port'
   await "the port of the host" site_answers '203.0.113.1 200' wiki.example.com
   quietly type_on server "docker compose exec lb nano --version
@@ -250,16 +251,21 @@ check_compose_second_machine() {
   say "a machine behind NAT joins with Compose or with the printed command, and keeps its name"
 }
 
-# Counts the CPU time of the container and of the engine, which does more for 'docker exec' than for a health check.
+# The microseconds of CPU time that the engine and the containers have used. The load balancer's own process is left out,
+# because it is still compiling its code.
+engine_time() {
+  # shellcheck disable=SC2016
+  on server awk '/^usage_usec/ { all = $2 } /[(]java[)]/ { printf "%.0f", all - ($14 + $15) * 10000 }' \
+    /sys/fs/cgroup/system.slice/cpu.stat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/stat"
+}
+
 check_health_check_cost() {
   local rounds=20 round before cost interval
-  # shellcheck disable=SC2016
-  local microseconds=(on server awk '/^usage_usec/ { print $2 }' /sys/fs/cgroup/system.slice/cpu.stat)
-  before=$("${microseconds[@]}")
+  before=$(engine_time)
   for ((round = 0; round < rounds; round++)); do
     quietly on server docker exec scrimp-lb-1 scrimp healthcheck
   done
-  cost=$((($("${microseconds[@]}") - before) / rounds))
+  cost=$((($(engine_time) - before) / rounds))
   interval=$(($(inspect_on_server scrimp-lb 'json .Config.Healthcheck.Interval') / 1000))
   say "a health check takes $((cost / 1000)) ms of CPU time every $((interval / 1000000)) s"
   ((cost * 1000 < interval)) || fail "the health check takes more than 0.1 % of a core"

@@ -22,7 +22,7 @@ make_recording() {
   record vps 'sudo scrimp status'
 
   # '^@' is the terminal's echo of the end of its input.
-  sed -E 's/^\^@//; /^\S+Z INFO /d' "$transcript" | python3 "$checks/recording.py" >"$docs/images/terminal.svg"
+  sed -E 's/^\^@//; /^\S+Z INFO /d; /^Or, on a machine with Docker/,+2d' "$transcript" | python3 "$checks/recording.py" >"$docs/images/terminal.svg"
   say "wrote app/docs/images/terminal.svg"
   shut_down home
   shut_down vps

@@ -93,7 +93,7 @@ record InviteCommand(CommandContext context) {
             context.hint(forDocker);
         }
         context.out().flush();
-        context.hint("\nRun one of these on the other machine within "
+        context.hint("\nRun this on the other machine within "
                 + request.path("ttl").asText("1h")
                 + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
                 + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
