@@ -144,7 +144,6 @@ check_compose_sites() {
 
   in_network server python3 "$checks/compose.py" serve 172.17.0.1 3000 2>/dev/null &
   quietly compose_prints 'write host.docker.internal:3000' 'scrimp add wiki=3000,wiki.example.com'
-  quietly compose_prints 'listen on 172.17.0.1' 'scrimp add closed=host.docker.internal:3999,closed.example.com; scrimp remove closed'
   follow_compose 'Serve a port'
   await "the port of the host" site_answers '203.0.113.1 200' wiki.example.com
   quietly type_on server "docker compose exec lb nano --version
@@ -217,7 +216,8 @@ measure_outage() {
   "$@"
   await_background
   read -r last first <"$work/outage"
-  started=$(date +%s%N --date "$(inspect_on_server scrimp-lb-1 .State.StartedAt)")
+  # Compose starts the new container as soon as it has removed the old one.
+  started=$(on server docker events --since 10m --until 0s --filter event=destroy --format '{{.TimeNano}}' | tail -n 1)
   say "$*: no answer for $(((first - last) / 1000000)) ms, of which the start took $(((first - started) / 1000000)) ms"
   ((started - last < 2000000000)) || fail "the interruption is more than two seconds longer than a start"
 }

@@ -61,7 +61,7 @@ EXPOSE 80 443 443/udp 8080 8443 8443/udp
 STOPSIGNAL SIGTERM
 # The start period outlasts the wait for a missed cluster. The first success ends it.
 # Most of the cost of a check is the engine's, so checks are rare. Current versions of Docker check more often during the start.
-HEALTHCHECK --interval=90s --timeout=5s --start-period=7m --retries=2 CMD ["scrimp", "healthcheck"]
+HEALTHCHECK --interval=3m --timeout=5s --start-period=7m --retries=2 CMD ["scrimp", "healthcheck"]
 ENTRYPOINT ["scrimp"]
 CMD ["lb"]
 
