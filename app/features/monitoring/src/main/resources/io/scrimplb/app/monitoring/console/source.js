@@ -39,7 +39,11 @@ function documentSource(document, { content = {}, revision }, lead) {
 async function load(name, { owner }) {
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content)
-    return documentSource(`static-backends/${name}`, whole, 'Changes go to the shared configuration, which keeps no comments.');
+    return documentSource(
+      `static-backends/${name}`,
+      whole,
+      'Changes go to the shared configuration, which keeps no comments.',
+    );
   const file = owner && (await readFile(name));
   if (file) {
     const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
