@@ -62,7 +62,7 @@ public final class Summary {
         lines.add("Tests: " + passed + " passed, " + failed + " failed, " + allSkipped + " skipped.");
         skipped.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-                .forEach(one -> lines.add("%6d skipped: %s".formatted(one.getValue(), one.getKey())));
+                .forEach(entry -> lines.add("%6d skipped: %s".formatted(entry.getValue(), entry.getKey())));
         flaky.stream().sorted().forEach(name -> lines.add("FLAKY: " + name + " failed, and passed when it was rerun."));
         return lines;
     }

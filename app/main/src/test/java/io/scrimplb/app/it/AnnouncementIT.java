@@ -40,11 +40,11 @@ class AnnouncementIT {
         fabric.host("blog", 11);
         fabric.host("dead", 12);
         rig.applications(fabric, "blog", "hello=8081");
-        Scrimp one = balancer("one");
-        Scrimp two = balancer("two");
+        Scrimp first = balancer("one");
+        Scrimp second = balancer("two");
         token = token();
-        one.awaitLog("load balancer ready");
-        two.awaitLog("load balancer ready");
+        first.awaitLog("load balancer ready");
+        second.awaitLog("load balancer ready");
         String page = Files.readString(PAGE);
         List<String> lines = firstBlock(page);
         int removal = lines.indexOf("api -X DELETE \"$URL\"");

@@ -111,8 +111,8 @@ class AnywhereIT {
                 all.add(status(host, loadBalancers.contains(host) ? 9494 : 9495));
             }
             return all.stream()
-                    .allMatch(one -> one.path("problems").isEmpty()
-                            && one.path("members").size() == members);
+                    .allMatch(status -> status.path("problems").isEmpty()
+                            && status.path("members").size() == members);
         });
     }
 

@@ -24,9 +24,9 @@ class BanIT {
     void aBanAtOneLoadBalancerHoldsAtTheOtherAndOutlivesItsRestart() throws Exception {
         Site site = new Site(rig, directory);
         int port = Ports.any();
-        Site.Balancer one = site.balancer(config -> config.withObject("/load-balancer-config")
+        Site.Balancer first = site.balancer(config -> config.withObject("/load-balancer-config")
                 .put("state-dir", directory.resolve("one").toString()));
-        Site.Balancer two = site.balancer(config -> {
+        Site.Balancer second = site.balancer(config -> {
             ObjectNode settings = config.withObject("/load-balancer-config")
                     .put("state-dir", directory.resolve("two").toString());
             ObjectNode blog = settings.putArray("static-backends")
@@ -39,14 +39,14 @@ class BanIT {
         Waiting.until("the second one serves", () -> serves(port));
         Waiting.until(
                 "they are one cluster",
-                () -> one.admin().status().path("members").size() == 2);
+                () -> first.admin().status().path("members").size() == 2);
 
-        run(one, "Banned 127.0.0.1 for 1h: saved on 2 of 2", "ban", "127.0.0.1", "--for", "1h");
+        run(first, "Banned 127.0.0.1 for 1h: saved on 2 of 2", "ban", "127.0.0.1", "--for", "1h");
         Waiting.until("the second one refuses the client", () -> !serves(port));
-        two.process().term();
-        two.process().awaitExit();
-        one.process().kill();
-        Site.Balancer again = site.again(two);
+        second.process().term();
+        second.process().awaitExit();
+        first.process().kill();
+        Site.Balancer again = site.again(second);
         again.admin().awaitStarted(again.process());
 
         run(again, "{\"address\":\"127.0.0.1\"", "ban", "--list", "--json");

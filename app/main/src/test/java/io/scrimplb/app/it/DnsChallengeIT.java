@@ -209,8 +209,9 @@ class DnsChallengeIT {
                     () -> admin.status()
                             .path("certificates")
                             .valueStream()
-                            .anyMatch(each -> each.path("name").asText().equals(host)
-                                    && !each.path("hosts").isEmpty()));
+                            .anyMatch(certificate ->
+                                    certificate.path("name").asText().equals(host)
+                                            && !certificate.path("hosts").isEmpty()));
         }
     }
 

@@ -49,18 +49,18 @@ class HealthCheckIT {
         }));
         TestEndpoint well = rig.closing(TestEndpoint.named("well"));
         Site site = new Site(rig, directory);
-        Site.Balancer one = site.balancer();
-        Site.Balancer two = site.balancer();
+        Site.Balancer first = site.balancer();
+        Site.Balancer second = site.balancer();
         int port = Ports.listen();
         backend(site, sick.port(), port, APPLICATIONS);
         backend(site, well.port(), port, 1);
-        Waiting.until("both know all", () -> knowsAll(one) && knowsAll(two));
+        Waiting.until("both know all", () -> knowsAll(first) && knowsAll(second));
 
         health.set(500);
         Duration noticed = Waiting.until(
                 "both see the failure",
                 NOTICED,
-                () -> unhealthy(one).equals(ALL) && unhealthy(two).equals(ALL));
+                () -> unhealthy(first).equals(ALL) && unhealthy(second).equals(ALL));
         for (int i = 0; i < 4; i++) {
             assertThat(HttpClientConnection.get(port, "web0.test", "/").body()).isEqualTo("well");
         }
@@ -72,14 +72,14 @@ class HealthCheckIT {
         Duration healed = Waiting.until(
                 "both see the end of it",
                 NOTICED,
-                () -> unhealthy(one).isEmpty() && unhealthy(two).isEmpty());
+                () -> unhealthy(first).isEmpty() && unhealthy(second).isEmpty());
 
-        one.process().kill();
+        first.process().kill();
         health.set(500);
         Duration alone = Waiting.until(
                 "the other has taken over the checks",
                 NOTICED,
-                () -> unhealthy(two).equals(ALL));
+                () -> unhealthy(second).equals(ALL));
 
         Figures.tell("status 500 to unhealthy at both load balancers, interval 1 s, down 3", noticed);
         Figures.tell("status 200 to healthy at both load balancers, interval 1 s, up 2", healed);

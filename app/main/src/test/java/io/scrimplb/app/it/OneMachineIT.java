@@ -110,7 +110,7 @@ class OneMachineIT {
                         .isEmpty());
         assertThat(second.status().registry().applications().get(0).endpoints())
                 .singleElement()
-                .matches(one -> one.address().startsWith("[100:"));
+                .matches(endpoint -> endpoint.address().startsWith("[100:"));
 
         Load load = rig.closing(new Load(port, HOST, 50));
         Scrimp next =

@@ -96,7 +96,8 @@ final class PostgresServer implements AutoCloseable {
     }
 
     private static Path programs() {
-        File[] versions = new File("/usr/lib/postgresql").listFiles(one -> new File(one, "bin/initdb").exists());
+        File[] versions =
+                new File("/usr/lib/postgresql").listFiles(version -> new File(version, "bin/initdb").exists());
         if (versions == null || versions.length == 0) {
             String reason = "PostgreSQL is missing: apt-get install postgresql";
             return Prerequisite.missing(reason);

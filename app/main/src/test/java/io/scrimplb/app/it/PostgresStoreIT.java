@@ -191,13 +191,14 @@ class PostgresStoreIT {
                 "INSERT INTO scrimp.documents SELECT 'unknown', 'n' || i, '{}' FROM generate_series(1, 25) i",
                 "INSERT INTO scrimp.documents VALUES ('applications', 'blog', '{\"max-in-flight\": 5}')");
         // One that has never seen the valid revision finds it, too.
-        for (PostgresStore one : List.of(store, start("second"))) {
+        for (PostgresStore instance : List.of(store, start("second"))) {
             Waiting.until(
-                    "the valid row arrives", () -> one.current().content(BLOG).isPresent());
-            assertThat(one.current().content(OLD)).contains(VALID);
-            awaitProblem(one, "the change of static-backends/old by alice at ");
-            awaitProblem(one, "6 more documents in the database are not valid");
-            assertThat(one.status().problems().toString()).doesNotContain("\u001b");
+                    "the valid row arrives",
+                    () -> instance.current().content(BLOG).isPresent());
+            assertThat(instance.current().content(OLD)).contains(VALID);
+            awaitProblem(instance, "the change of static-backends/old by alice at ");
+            awaitProblem(instance, "6 more documents in the database are not valid");
+            assertThat(instance.status().problems().toString()).doesNotContain("\u001b");
         }
         try (Connection connection = open("scrimp");
                 EmbeddedFiles files = files("refused")) {

@@ -199,7 +199,7 @@ class ProblemsIT {
         TestEndpoint legacy = rig.closing(TestEndpoint.named("legacy"));
         TestEndpoint half = rig.closing(TestEndpoint.named("half"));
         Path logs = Files.createDirectory(directory.resolve("logs"));
-        LoadBalancer one = balancer("one", 1, config -> {
+        LoadBalancer first = balancer("one", 1, config -> {
             config.putObject("access-log")
                     .put("format", "json")
                     .put("target", logs.resolve("access.log").toString());
@@ -220,7 +220,7 @@ class ProblemsIT {
         Path chain = directory.resolve("chain.pem");
         Path key = directory.resolve("key.pem");
         authority.issue("a.test").write(chain, key);
-        LoadBalancer two = balancer(
+        LoadBalancer second = balancer(
                 "two",
                 2,
                 config -> config.put("tls-chain-location", chain.toString())
@@ -257,7 +257,7 @@ class ProblemsIT {
                 () -> Site.replace(file, good.replace("plain-ports", "plain-prots")),
                 () -> {
                     Site.replace(file, good);
-                    two.reload();
+                    second.reload();
                 });
         fault(
                 "the directory of the access log is gone",
@@ -266,12 +266,12 @@ class ProblemsIT {
                 () -> {
                     Files.move(logs, directory.resolve("old-logs"));
                     Files.writeString(logs, "");
-                    one.reload();
+                    first.reload();
                 },
                 () -> {
                     Files.delete(logs);
                     Files.createDirectory(logs);
-                    one.reload();
+                    first.reload();
                 });
         fault(
                 "a load balancer is gone",

@@ -66,9 +66,9 @@ final class RealServers {
     int apache() throws IOException {
         // Apache gives up root, and the directory of a test is closed to others.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        for (Path each : new Path[] {documents(), documents().resolve("dav")}) {
-            Files.createDirectory(each);
-            Files.setPosixFilePermissions(each, PosixFilePermissions.fromString("rwxrwxrwx"));
+        for (Path path : new Path[] {documents(), documents().resolve("dav")}) {
+            Files.createDirectory(path);
+            Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwxrwxrwx"));
         }
         int port = Ports.any();
         String file = configuration("apache.conf", APACHE, port);

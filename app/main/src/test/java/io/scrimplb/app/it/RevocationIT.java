@@ -283,15 +283,15 @@ class RevocationIT {
                 List.of("lb", "--join", good), "scrimp invite --role lb");
         Path state = directory.resolve("newcomer");
 
-        for (var each : cases.entrySet()) {
-            Scrimp process = rig.scrimp(each.getKey().toArray(String[]::new))
+        for (var entry : cases.entrySet()) {
+            Scrimp process = rig.scrimp(entry.getKey().toArray(String[]::new))
                     .environment("STATE_DIRECTORY", state.toString())
                     .run();
             assertThat(process.awaitExit()).isEqualTo(3);
             assertThat(process.stderr())
                     .singleElement()
                     .asString()
-                    .contains(each.getValue())
+                    .contains(entry.getValue())
                     .doesNotContain(good.substring(20, 60));
         }
 

@@ -37,15 +37,15 @@ class SecondBalancerIT {
         fabric.host("two", 2);
         fabric.host("blog", 11);
         rig.applications(fabric, "blog", "hello=8081", "rows=8082");
-        Scrimp one = balancer("one");
-        Scrimp two = balancer("two");
-        one.awaitLog("load balancer ready");
-        two.awaitLog("load balancer ready");
+        Scrimp first = balancer("one");
+        Scrimp second = balancer("two");
+        first.awaitLog("load balancer ready");
+        second.awaitLog("load balancer ready");
         backend("blog");
         Waiting.until("both serve both applications", () -> serves("one") && serves("two"));
         Waiting.until("they are one cluster", () -> balancersSeenBy("two").equals(addresses()));
 
-        one.kill();
+        first.kill();
         for (int i = 0; i < REQUESTS; i++) {
             assertThat(serves("two"))
                     .as("request %s after the other was killed", i)
@@ -118,12 +118,12 @@ class SecondBalancerIT {
                 .isEqualTo("hello");
 
         fabric.reconnect("two");
-        Scrimp one = balancer("one");
+        Scrimp first = balancer("one");
         Waiting.until("they are one cluster", () -> balancersSeenBy("two").equals(addresses()));
         Waiting.until("it is ready", () -> readiness("two").endsWith("200"));
-        one.kill();
-        two.term();
-        two.awaitExit();
+        first.kill();
+        second.term();
+        second.awaitExit();
 
         fabric.isolate("two");
         balancer("two");

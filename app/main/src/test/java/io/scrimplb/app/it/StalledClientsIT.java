@@ -162,7 +162,7 @@ class StalledClientsIT {
                 .get("/metrics")
                 .body()
                 .lines()
-                .filter(one -> one.startsWith(name))
+                .filter(sample -> sample.startsWith(name))
                 .findFirst()
                 .orElseThrow();
         return Double.parseDouble(line.substring(name.length()));

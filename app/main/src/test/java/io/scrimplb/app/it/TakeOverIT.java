@@ -105,7 +105,7 @@ class TakeOverIT {
     private String account() throws IOException {
         try (Stream<Path> authorities = Files.list(directory.resolve("lb/acme"))) {
             List<Path> accounts = authorities
-                    .map(one -> one.resolve("account.json"))
+                    .map(authority -> authority.resolve("account.json"))
                     .filter(Files::exists)
                     .toList();
             assertThat(accounts).hasSize(1);

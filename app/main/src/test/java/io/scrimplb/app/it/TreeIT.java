@@ -182,7 +182,7 @@ class TreeIT {
 
     private void strangersCannotUseThePortsForParents(Level leaf, String from) throws Exception {
         int port = leaf.balancer().listeners().entrySet().stream()
-                .filter(one -> one.getKey().startsWith("parents-"))
+                .filter(entry -> entry.getKey().startsWith("parents-"))
                 .findFirst()
                 .orElseThrow()
                 .getValue()

@@ -71,8 +71,8 @@ final class Waiting {
         return Figures.since(start);
     }
 
-    private static Duration shorter(Duration one, Duration other) {
-        return one.compareTo(other) < 0 ? one : other;
+    private static Duration shorter(Duration first, Duration other) {
+        return first.compareTo(other) < 0 ? first : other;
     }
 
     static Duration until(String description, Callable<Boolean> condition) {

@@ -35,9 +35,10 @@ public final class EndpointProblems {
     public static Map<String, Problem> causes(ProxyEngine proxy) {
         Map<String, Problem> causes = causes(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
         proxy.failedToStart()
-                .forEach(one -> causes.put(
-                        one.application() + ' ' + one.address(),
-                        RoutingProblem.ENDPOINT_NOT_STARTED.about(one.application(), arg("endpoint", one.address()))));
+                .forEach(endpoint -> causes.put(
+                        endpoint.application() + ' ' + endpoint.address(),
+                        RoutingProblem.ENDPOINT_NOT_STARTED.about(
+                                endpoint.application(), arg("endpoint", endpoint.address()))));
         return causes;
     }
 
@@ -65,8 +66,8 @@ public final class EndpointProblems {
     static Map<String, Problem> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
         Map<String, Problem> causes = new HashMap<>();
-        for (FailingEndpoint one : failing) {
-            causes.put(one.application() + ' ' + one.address(), cause(one));
+        for (FailingEndpoint endpoint : failing) {
+            causes.put(endpoint.application() + ' ' + endpoint.address(), cause(endpoint));
         }
         for (UnhealthyEndpoint endpoint : unhealthy) {
             RoutingProblem code =
@@ -155,18 +156,19 @@ public final class EndpointProblems {
     /** Returns the reasons why endpoints are ejected or unhealthy, keyed by {@code "application address"}. */
     public static Map<String, Reason> reasons(ProxyEngine proxy) {
         Map<String, Reason> reasons = new HashMap<>();
-        for (FailingEndpoint one : proxy.failing()) {
+        for (FailingEndpoint endpoint : proxy.failing()) {
             reasons.put(
-                    one.application() + ' ' + one.address(),
-                    new Reason(one.reason().description(), one.reason() == EjectionReason.UNREACHABLE));
+                    endpoint.application() + ' ' + endpoint.address(),
+                    new Reason(endpoint.reason().description(), endpoint.reason() == EjectionReason.UNREACHABLE));
         }
-        for (UnhealthyEndpoint one : proxy.unhealthy()) {
+        for (UnhealthyEndpoint endpoint : proxy.unhealthy()) {
             reasons.put(
-                    one.application() + ' ' + one.address(),
-                    new Reason("fails its health check: " + one.reason(), false));
+                    endpoint.application() + ' ' + endpoint.address(),
+                    new Reason("fails its health check: " + endpoint.reason(), false));
         }
         proxy.failedToStart()
-                .forEach(one -> reasons.put(one.application() + ' ' + one.address(), new Reason(one.reason(), false)));
+                .forEach(endpoint -> reasons.put(
+                        endpoint.application() + ' ' + endpoint.address(), new Reason(endpoint.reason(), false)));
         return reasons;
     }
 

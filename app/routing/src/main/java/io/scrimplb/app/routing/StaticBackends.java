@@ -245,7 +245,7 @@ public final class StaticBackends implements AutoCloseable {
         return found == null
                 ? List.of(InetSocketAddress.createUnresolved(address.host(), address.port()))
                 : found.stream()
-                        .map(each -> new InetSocketAddress(each, address.port()))
+                        .map(resolved -> new InetSocketAddress(resolved, address.port()))
                         .toList();
     }
 

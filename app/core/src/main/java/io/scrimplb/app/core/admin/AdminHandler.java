@@ -226,7 +226,9 @@ final class AdminHandler {
             // any header.
             request.headers()
                     .forEach(line -> headers.merge(
-                            line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));
+                            line.getKey().toLowerCase(Locale.ROOT),
+                            line.getValue(),
+                            (first, more) -> first + "," + more));
             return headers;
         }
         for (String name : List.of("accept-encoding")) {

@@ -77,9 +77,9 @@ public final class AdminResponder implements Responder, AutoCloseable {
         Exchange(Call call) {
             this.client = call.request().client();
             this.headBytes = call.request().headers().stream()
-                            .mapToLong(one -> HEADER_BYTES
-                                    + one.name().length()
-                                    + one.value().length())
+                            .mapToLong(header -> HEADER_BYTES
+                                    + header.name().length()
+                                    + header.value().length())
                             .sum()
                     + 4L * call.request().target().length();
             this.open = call;
@@ -188,7 +188,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
             call.sendHead(
                     reply.status(),
                     headers.entrySet().stream()
-                            .map(one -> new HttpHeader(one.getKey(), one.getValue()))
+                            .map(header -> new HttpHeader(header.getKey(), header.getValue()))
                             .toList(),
                     reply.body().length);
             call.holdMemory(headBytes + reply.body().length);

@@ -50,9 +50,9 @@ public final class CertificateFileContent {
     /** Returns an error for each file that cannot be read, or an empty list if both files are readable. */
     public static List<CertificateFileException> obstacles(CertificateFile file) {
         List<CertificateFileException> found = new ArrayList<>();
-        for (Path each : new LinkedHashSet<>(List.of(file.chain(), file.key()))) {
+        for (Path path : new LinkedHashSet<>(List.of(file.chain(), file.key()))) {
             try {
-                bytes(each);
+                bytes(path);
             } catch (CertificateFileException e) {
                 found.add(e);
             }

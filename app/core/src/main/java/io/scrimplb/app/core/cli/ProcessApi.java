@@ -113,7 +113,7 @@ public final class ProcessApi {
      */
     public static CommandFailure unknown(String name, JsonNode applications) {
         List<String> names = new ArrayList<>();
-        applications.forEach(one -> names.add(one.path("name").asText()));
+        applications.forEach(application -> names.add(application.path("name").asText()));
         return new CommandFailure("there is no application " + QuotedText.quote(name) + Suggestion.hint(name, names)
                 + "; 'scrimp status' lists the applications");
     }

@@ -74,8 +74,8 @@ public final class ProcessSearch {
         this.directories = directories;
         List<Candidate> running = sockets(roles);
         chosen(running)
-                .forEach(one -> found.add(
-                        new Found(one.role(), one.client(), one.socket().description())));
+                .forEach(candidate -> found.add(new Found(
+                        candidate.role(), candidate.client(), candidate.socket().description())));
         if (found.isEmpty()) {
             if (isNamed()) {
                 // The user asked for a specific address, so leave the local socket failures out of any error message.
@@ -137,22 +137,23 @@ public final class ProcessSearch {
                 admin.off() ? Optional.of(AdminConfig.OFF) : admin.address().map(HostPort::toString);
         Optional<Path> file = loaded.file();
         Predicate<Candidate> sameAddress =
-                one -> address.filter(one.socket()::hasAddress).isPresent();
+                candidate -> address.filter(candidate.socket()::hasAddress).isPresent();
         Predicate<Candidate> sameFile =
-                one -> file.filter(one.socket()::hasFile).isPresent();
+                candidate -> file.filter(candidate.socket()::hasFile).isPresent();
         // If the user specified a configuration file, ignore backends that use a different file. Otherwise, if the
         // intended backend is not running, the command could drain the wrong backend.
         boolean fileNamed =
                 file.filter(path -> !ConfigLoader.SEARCH_PATH.contains(path)).isPresent();
-        Predicate<Candidate> otherBackend =
-                one -> fileNamed && one.role() == Role.BACKEND && one.socket().hasFile();
+        Predicate<Candidate> otherBackend = candidate -> fileNamed
+                && candidate.role() == Role.BACKEND
+                && candidate.socket().hasFile();
         // Prefer a process that matches both the admin address and the configuration file. Fall back to weaker matches,
         // because the user may have edited the address since the process started.
         List<Predicate<Candidate>> rules = List.of(
                 sameAddress.and(sameFile),
-                sameAddress.and(one -> !admin.off() || isNamed() || !otherBackend.test(one)),
-                sameFile.and(one -> !isNamed()),
-                one -> address.isEmpty() && !otherBackend.test(one));
+                sameAddress.and(candidate -> !admin.off() || isNamed() || !otherBackend.test(candidate)),
+                sameFile.and(candidate -> !isNamed()),
+                candidate -> address.isEmpty() && !otherBackend.test(candidate));
         return rules.stream()
                 .map(rule -> all.stream().filter(rule).toList())
                 .filter(matching -> !matching.isEmpty())
@@ -211,7 +212,9 @@ public final class ProcessSearch {
     }
 
     private List<Found> firstRole() {
-        return found.stream().filter(one -> one.role() == found.get(0).role()).toList();
+        return found.stream()
+                .filter(process -> process.role() == found.get(0).role())
+                .toList();
     }
 
     /**

@@ -69,12 +69,13 @@ public final class ClusterBootstrap {
         Invitation invitation = config.cluster().invitation().orElse(null);
         if (invitation != null) {
             Optional<SavedCredential> before = saved.stream()
-                    .filter(one -> one.origin().equals(invitation.id()))
+                    .filter(credential -> credential.origin().equals(invitation.id()))
                     .findFirst();
             return with(loaded, before.isPresent() ? before.get() : redeem(invitation, config, role, directory));
         }
         Optional<SavedCredential> own = saved.stream()
-                .filter(one -> role == Role.BACKEND ? !one.addresses().isEmpty() : one.isComplete())
+                .filter(credential ->
+                        role == Role.BACKEND ? !credential.addresses().isEmpty() : credential.isComplete())
                 .findFirst();
         if (own.isPresent()) {
             return with(loaded, own.get());
@@ -96,7 +97,7 @@ public final class ClusterBootstrap {
         }
         List<SavedCredential> saved = SavedCredential.readAll(
                 SavedCredential.directory(config.loadBalancer().tls().statePath(), Role.LOAD_BALANCER));
-        return saved.stream().noneMatch(one -> one.origin().equals(invitation.id()))
+        return saved.stream().noneMatch(credential -> credential.origin().equals(invitation.id()))
                 && (saved.isEmpty() || saved.get(0).secrets().stream().noneMatch(invitation::wasCreatedWith));
     }
 

@@ -86,9 +86,12 @@ public final class ClusterIdentity {
         List<SavedCredential> all =
                 cluster.secured() && directory != null ? SavedCredential.readAll(directory) : List.of();
         SavedCredential saved = all.stream()
-                .filter(one -> one.origin().equals(origin)
-                        || cluster.secret().filter(one.secrets()::contains).isPresent()
-                        || one.token()
+                .filter(credential -> credential.origin().equals(origin)
+                        || cluster.secret()
+                                .filter(credential.secrets()::contains)
+                                .isPresent()
+                        || credential
+                                .token()
                                 .filter(token -> token.key().id().equals(origin))
                                 .isPresent())
                 .findFirst()

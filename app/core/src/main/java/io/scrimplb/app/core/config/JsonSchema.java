@@ -42,8 +42,9 @@ public final class JsonSchema {
      */
     public static ObjectNode ofApplications() {
         JsonSchema schema = new JsonSchema();
-        ObjectNode one = schema.of(ApplicationSchema.inFile(), "application");
-        return schema.document("Applications of Scrimp LB", one, typed("array").set("items", one));
+        ObjectNode application = schema.of(ApplicationSchema.inFile(), "application");
+        return schema.document(
+                "Applications of Scrimp LB", application, typed("array").set("items", application));
     }
 
     private ObjectNode document(String title, JsonNode... forms) {

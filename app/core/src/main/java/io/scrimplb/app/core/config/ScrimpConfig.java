@@ -28,8 +28,8 @@ public record ScrimpConfig(
      * <p>A load balancer uses tunnels to share its local applications with other load balancers. This requires a
      * cluster secret and defaults to {@code auto}.
      */
-    public TunnelMode tunnel(Role of) {
-        if (of == Role.BACKEND) {
+    public TunnelMode tunnel(Role role) {
+        if (role == Role.BACKEND) {
             return tunnel();
         }
         return cluster.secured() ? backend.configuredTunnel().orElse(TunnelMode.AUTO) : TunnelMode.OFF;

@@ -189,14 +189,14 @@ public final class ChallengeDns {
         Set<String> answering = new HashSet<>();
         while (!hasPassed(limit, start)) {
             time.sleep(PAUSE);
-            for (Iterator<String> each = pending.iterator(); each.hasNext() && !hasPassed(limit, start); ) {
-                String server = each.next();
+            for (Iterator<String> iterator = pending.iterator(); iterator.hasNext() && !hasPassed(limit, start); ) {
+                String server = iterator.next();
                 Answer answer = lookups.atNameServer(server, record);
                 if (answer != Answer.NONE) {
                     answering.add(server);
                 }
                 if (answer == Answer.PRESENT || !answering.contains(server)) {
-                    each.remove();
+                    iterator.remove();
                 }
             }
             if (pending.isEmpty() && (!answering.isEmpty() || lookups.atResolvers(record))) {

@@ -93,8 +93,8 @@ public final class DnsProviderSchema {
     public static Key<Provider> providerKey(Provider except, String doc) {
         Map<String, Provider> known = new LinkedHashMap<>();
         Stream.of(Provider.values())
-                .filter(each -> each != except)
-                .forEach(each -> known.put(ConfigNames.of(each), each));
+                .filter(provider -> provider != except)
+                .forEach(provider -> known.put(ConfigNames.of(provider), provider));
         return Key.of("provider", ScalarTypes.choice("provider", known), doc).mandatory();
     }
 

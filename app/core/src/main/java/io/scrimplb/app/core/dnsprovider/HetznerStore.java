@@ -38,23 +38,23 @@ record HetznerStore(JsonApi api) implements ProviderStore {
     public void replace(RecordSet wanted) throws IOException {
         String relative = RecordStore.relativeName(wanted.name(), wanted.zone());
         String all = "/zones/" + wanted.zone() + "/rrsets";
-        String one = all + "/" + relative + "/" + wanted.type();
+        String recordSet = all + "/" + relative + "/" + wanted.type();
         List<Value> values = wanted.addresses().stream()
                 .map(address -> new Value(address.getHostAddress()))
                 .toList();
         RrSet present = find(wanted.zone(), wanted.name(), wanted.type());
         if (wanted.addresses().isEmpty()) {
             if (present != null) {
-                act("DELETE", one, null);
+                act("DELETE", recordSet, null);
             }
         } else if (present == null) {
             act("POST", all, new RrSet(relative, wanted.type(), wanted.ttlSeconds(), values));
         } else {
             if (!same(present.records(), wanted)) {
-                act("POST", one + "/actions/set_records", new RrSet(0, values));
+                act("POST", recordSet + "/actions/set_records", new RrSet(0, values));
             }
             if (present.ttl() != wanted.ttlSeconds()) {
-                act("POST", one + "/actions/change_ttl", new RrSet(wanted.ttlSeconds(), List.of()));
+                act("POST", recordSet + "/actions/change_ttl", new RrSet(wanted.ttlSeconds(), List.of()));
             }
         }
     }

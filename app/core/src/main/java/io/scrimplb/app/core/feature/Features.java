@@ -46,7 +46,7 @@ public final class Features implements AutoCloseable {
         List<Feature> complete = new ArrayList<>(order);
         complete.addAll(
                 order.indexOf(OTHERS),
-                all.stream().filter(one -> !order.contains(one)).toList());
+                all.stream().filter(feature -> !order.contains(feature)).toList());
         return complete;
     }
 

@@ -40,7 +40,8 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
 
     private static List<Member> without(List<Member> these, List<Member> excluded) {
         return these.stream()
-                .filter(one -> excluded.stream().noneMatch(other -> other.id().equals(one.id())))
+                .filter(member ->
+                        excluded.stream().noneMatch(other -> other.id().equals(member.id())))
                 .toList();
     }
 
@@ -66,8 +67,9 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
     public Map<String, String> displayNames() {
         Map<String, String> names = new LinkedHashMap<>();
         for (Member member : all) {
-            long same =
-                    all.stream().filter(one -> one.name().equals(member.name())).count();
+            long same = all.stream()
+                    .filter(other -> other.name().equals(member.name()))
+                    .count();
             names.put(member.id(), member.name() + (same == 1 ? "" : " (" + AddressText.of(member.address()) + ")"));
         }
         return names;

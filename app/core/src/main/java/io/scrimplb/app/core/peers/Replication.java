@@ -38,7 +38,7 @@ public record Replication(
     /** Returns a summary such as {@code provisional: saved on 1 of 2: lb-b is away}. */
     public String message() {
         String reasons = missing.entrySet().stream()
-                .map(one -> one.getKey() + " " + one.getValue())
+                .map(entry -> entry.getKey() + " " + entry.getValue())
                 .sorted()
                 .collect(Collectors.joining(", "));
         return (isProvisional ? "provisional: " : "") + "saved on " + on.size() + " of " + (on.size() + missing.size())

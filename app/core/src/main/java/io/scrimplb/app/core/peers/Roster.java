@@ -154,7 +154,7 @@ public final class Roster implements AutoCloseable {
         if (!address.equals(self)) {
             // This load balancer has a new address. Forget the entry for the old address, which would otherwise look
             // like an absent peer.
-            change(one -> one.address().equals(self), State.FORGOTTEN);
+            change(entry -> entry.address().equals(self), State.FORGOTTEN);
             self = address;
             // Force a save, so that the file records our new address. After a restart, we need that address to tell our
             // own entry from the entry of an absent peer.
@@ -167,7 +167,7 @@ public final class Roster implements AutoCloseable {
         // If a new member reuses a departed process's address and port, assume that the old process has exited.
         view.joined()
                 .forEach(member ->
-                        finishing.values().removeIf(one -> one.address().equals(address(member))));
+                        finishing.values().removeIf(entry -> entry.address().equals(address(member))));
         activate(view.self());
         publish();
     }
@@ -217,7 +217,8 @@ public final class Roster implements AutoCloseable {
     }
 
     private void merge(Entry entry) {
-        entries.merge(entry.address(), entry, (one, other) -> Entry.PRECEDENCE.compare(one, other) < 0 ? other : one);
+        entries.merge(
+                entry.address(), entry, (known, other) -> Entry.PRECEDENCE.compare(known, other) < 0 ? other : known);
         if (entries.size() > MAX_ENTRIES) {
             entries.values().stream()
                     .filter(this::isAbsent)
@@ -276,22 +277,22 @@ public final class Roster implements AutoCloseable {
 
     private List<Entry> absent() {
         return entries.values().stream()
-                .filter(one -> one.state() != State.FORGOTTEN && isAbsent(one))
+                .filter(entry -> entry.state() != State.FORGOTTEN && isAbsent(entry))
                 .toList();
     }
 
     /** Returns the host name, followed by the address if another known load balancer has the same name. */
     private String displayName(String name, String address) {
         boolean shared = entries.values().stream()
-                .filter(one -> one.state() != State.FORGOTTEN || !isAbsent(one))
-                .anyMatch(one -> one.name().equals(name) && !one.address().equals(address));
+                .filter(entry -> entry.state() != State.FORGOTTEN || !isAbsent(entry))
+                .anyMatch(entry -> entry.name().equals(name) && !entry.address().equals(address));
         return shared ? name + " (" + address + ")" : name;
     }
 
     private List<String> names(Predicate<Entry> which) {
         return absent().stream()
                 .filter(which)
-                .map(one -> displayName(one.name(), one.address()))
+                .map(entry -> displayName(entry.name(), entry.address()))
                 .sorted()
                 .toList();
     }
@@ -306,13 +307,14 @@ public final class Roster implements AutoCloseable {
 
     /** Returns the sorted names of the known load balancers that are not in the cluster. */
     public synchronized List<String> away() {
-        return names(one -> true);
+        return names(entry -> true);
     }
 
     /** Returns the cluster addresses of the other known load balancers. */
     public synchronized List<String> otherAddresses() {
         return entries.values().stream()
-                .filter(one -> one.state() != State.FORGOTTEN && !one.address().equals(self))
+                .filter(entry ->
+                        entry.state() != State.FORGOTTEN && !entry.address().equals(self))
                 .map(Entry::address)
                 .toList();
     }
@@ -322,7 +324,7 @@ public final class Roster implements AutoCloseable {
      * by a network partition and still be serving clients.
      */
     public synchronized List<String> unreachable() {
-        return names(one -> one.state() == State.ACTIVE);
+        return names(entry -> entry.state() == State.ACTIVE);
     }
 
     /**
@@ -351,7 +353,7 @@ public final class Roster implements AutoCloseable {
         return Stream.concat(
                         unreachable().stream(),
                         finishing.values().stream()
-                                .filter(one -> one.runs().getAsBoolean())
+                                .filter(entry -> entry.runs().getAsBoolean())
                                 .map(Finishing::name))
                 .distinct()
                 .toList();
@@ -404,14 +406,14 @@ public final class Roster implements AutoCloseable {
      */
     public synchronized boolean forget(String name) {
         return forget(absent().stream()
-                .filter(one -> List.of(one.name(), one.address(), displayName(one.name(), one.address()))
+                .filter(entry -> List.of(entry.name(), entry.address(), displayName(entry.name(), entry.address()))
                         .contains(name))
                 .map(Entry::address)
                 .collect(Collectors.toSet()));
     }
 
     private synchronized boolean forget(Set<String> addresses) {
-        change(one -> addresses.contains(one.address()) && isAbsent(one), State.FORGOTTEN);
+        change(entry -> addresses.contains(entry.address()) && isAbsent(entry), State.FORGOTTEN);
         publish();
         return !addresses.isEmpty();
     }
@@ -425,7 +427,7 @@ public final class Roster implements AutoCloseable {
         synchronized (this) {
             drainTime = inFlight;
             stopping = true;
-            change(one -> one.address().equals(self), State.STOPPED);
+            change(entry -> entry.address().equals(self), State.STOPPED);
         }
         send();
         close();

@@ -75,7 +75,7 @@ public final class Topic<M> {
 
     /** Sends a message to the load balancers with these ids. */
     public void send(Collection<String> to, M message) {
-        sendSplit(to, List.of(message), one -> one.get(0));
+        sendSplit(to, List.of(message), batch -> batch.get(0));
     }
 
     /**

@@ -92,8 +92,9 @@ public final class PortWatch<T> {
         Target(Place place, long nowNanos) {
             this.udp = place.udp();
             this.addresses = place.addresses();
-            this.local =
-                    addresses.stream().filter(one -> isLocal(one.getAddress())).toList();
+            this.local = addresses.stream()
+                    .filter(address -> isLocal(address.getAddress()))
+                    .toList();
             this.dueNanos = nowNanos;
             this.done = udp && (local.size() < addresses.size() || !SocketTable.isAvailable());
         }
@@ -190,7 +191,7 @@ public final class PortWatch<T> {
             }
         }
         if (!open.isEmpty()) {
-            open.sort(Comparator.comparingLong(one -> one.getValue().dueNanos - nowNanos));
+            open.sort(Comparator.comparingLong(entry -> entry.getValue().dueNanos - nowNanos));
             probing =
                     Worker.runOnce("ports", () -> probe(open.subList(0, Math.min(MAX_PROBED, open.size())), nowNanos));
         }
@@ -233,17 +234,20 @@ public final class PortWatch<T> {
         return listener.isAnyLocalAddress()
                 || target.local.stream()
                         .map(InetSocketAddress::getAddress)
-                        .anyMatch(one -> one.isAnyLocalAddress() || one.equals(listener));
+                        .anyMatch(address -> address.isAnyLocalAddress() || address.equals(listener));
     }
 
     private void probe(List<Map.Entry<T, Target>> open, long nowNanos) {
         Map<InetSocketAddress, Prober.Result> results = Prober.probeAll(
-                open.stream().flatMap(one -> one.getValue().addresses.stream()).toList(), CONNECT);
-        for (Map.Entry<T, Target> one : open) {
-            List<Prober.Result> own = one.getValue().addresses.stream()
+                open.stream()
+                        .flatMap(entry -> entry.getValue().addresses.stream())
+                        .toList(),
+                CONNECT);
+        for (Map.Entry<T, Target> entry : open) {
+            List<Prober.Result> own = entry.getValue().addresses.stream()
                     .map(address -> results.getOrDefault(address, Prober.Result.TIMED_OUT))
                     .toList();
-            found(one.getKey(), one.getValue(), Collections.min(own), nowNanos);
+            found(entry.getKey(), entry.getValue(), Collections.min(own), nowNanos);
         }
     }
 

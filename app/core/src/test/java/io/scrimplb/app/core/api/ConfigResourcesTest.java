@@ -99,19 +99,20 @@ final class ConfigResourcesTest {
     private Reply send(String method, String below, String body, String... headerAndQuery) throws IOException {
         Map<String, List<String>> query = new HashMap<>();
         Optional<String> ifMatch = Optional.empty();
-        for (String one : headerAndQuery) {
-            int equals = one.indexOf('=');
-            if (one.startsWith("If-Match=")) {
-                ifMatch = Optional.of(one.substring(equals + 1));
+        for (String parameter : headerAndQuery) {
+            int equals = parameter.indexOf('=');
+            if (parameter.startsWith("If-Match=")) {
+                ifMatch = Optional.of(parameter.substring(equals + 1));
             } else {
-                query.put(one.substring(0, equals), List.of(one.substring(equals + 1)));
+                query.put(parameter.substring(0, equals), List.of(parameter.substring(equals + 1)));
             }
         }
         String path = "/api/v1/config/{kind}/{name}" + below.replaceAll("/[0-9a-f]{32}$", "/{revision}");
         Map<String, String> variables = new HashMap<>(Map.of("kind", "applications", "name", "blog"));
         variables.put("revision", below.substring(below.lastIndexOf('/') + 1));
         Resource resource = resources.stream()
-                .filter(one -> one.method().equals(method) && one.path().equals(path))
+                .filter(candidate ->
+                        candidate.method().equals(method) && candidate.path().equals(path))
                 .findFirst()
                 .orElseThrow();
         return resource.handler()

@@ -51,10 +51,10 @@ class CertificateRegistryTest {
         show(CertificateSource.FILE, expired);
         assertThat(registry.material().certificates()).containsExactly(expired);
 
-        CertificateSpec one = certificate("A.test");
-        show(CertificateSource.ACME, one);
+        CertificateSpec first = certificate("A.test");
+        show(CertificateSource.ACME, first);
         // Only the expired one covers b.test. For the other host, the valid one comes first.
-        assertThat(registry.material().certificates()).containsExactly(one, expired);
+        assertThat(registry.material().certificates()).containsExactly(first, expired);
 
         CertificateSpec wide = certificate("*.test");
         show(CertificateSource.ACME, wide);

@@ -163,13 +163,13 @@ final class SharedConfigReaderTest {
 
     @Test
     void anApplicationIsNotServedWithoutFiltersThatAreNotKnownHere() {
-        SharedConfig one =
+        SharedConfig config =
                 read("applications/blog", "{'filters':[{'newer':{}}]}").config();
         SharedConfig all =
                 read("defaults/applications", "{'filters':[{'newer':{}}]}").config();
 
-        assertThat(defaults(one).of(TestSettings.application("blog", null))).isEmpty();
-        assertThat(defaults(one).of(TestSettings.application("shop", null))).isPresent();
+        assertThat(defaults(config).of(TestSettings.application("blog", null))).isEmpty();
+        assertThat(defaults(config).of(TestSettings.application("shop", null))).isPresent();
         assertThat(defaults(all).of(TestSettings.application("shop", null))).isEmpty();
     }
 

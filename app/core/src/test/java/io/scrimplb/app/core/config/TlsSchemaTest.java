@@ -61,10 +61,11 @@ class TlsSchemaTest {
                         .config()
                         .backend()
                         .applications())
-                .allMatch(one -> AnnouncementCodec.decode(
-                                AnnouncementCodec.encode(new Announcement(1, null, List.of(one))), Claims.UNLIMITED)
+                .allMatch(application -> AnnouncementCodec.decode(
+                                AnnouncementCodec.encode(new Announcement(1, null, List.of(application))),
+                                Claims.UNLIMITED)
                         .applications()
-                        .equals(List.of(one)));
+                        .equals(List.of(application)));
         assertThat(options("\"protocol\": \"h2c\"")).isEqualTo(ApplicationOptions.NONE);
     }
 

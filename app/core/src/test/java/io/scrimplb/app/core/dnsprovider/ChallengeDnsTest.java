@@ -89,9 +89,9 @@ class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
         }
         Message response = new Message(query.getHeader().getID());
         response.getHeader().setFlag(server.equals(RESOLVER) ? Flags.RA : Flags.AA);
-        for (String each : data) {
+        for (String value : data) {
             response.addRecord(
-                    Record.fromString(question.getName(), question.getType(), DClass.IN, 60, each, Name.root),
+                    Record.fromString(question.getName(), question.getType(), DClass.IN, 60, value, Name.root),
                     Section.ANSWER);
         }
         return response;

@@ -147,8 +147,8 @@ public final class SimulatedNetwork {
         return nodes.stream().filter(node -> node.member().id().equals(id)).findFirst();
     }
 
-    private boolean together(String one, String other) {
-        return Objects.equals(sides.get(one), sides.get(other));
+    private boolean together(String first, String other) {
+        return Objects.equals(sides.get(first), sides.get(other));
     }
 
     /** Everybody has the view before a message that it causes arrives. */

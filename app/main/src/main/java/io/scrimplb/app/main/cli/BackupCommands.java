@@ -69,11 +69,11 @@ record BackupCommands(CommandContext context) {
             // Skip certificate files that are symlinks. Such links belong to the program that renews the certificate,
             // and restoring them as regular files would break that program.
             Map<Boolean, List<Path>> certificates = loaded.config().loadBalancer().tls().certificates().stream()
-                    .flatMap(one -> Stream.of(one.chain(), one.key()))
+                    .flatMap(certificate -> Stream.of(certificate.chain(), certificate.key()))
                     .distinct()
-                    .collect(Collectors.partitioningBy(one -> Installation.CURRENT != Installation.IMAGE
-                            && Files.isRegularFile(one, LinkOption.NOFOLLOW_LINKS)
-                            && Files.isReadable(one)));
+                    .collect(Collectors.partitioningBy(path -> Installation.CURRENT != Installation.IMAGE
+                            && Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+                            && Files.isReadable(path)));
             paths.addAll(certificates.getOrDefault(true, List.of()));
             boolean streams = archive.equals(STANDARD_STREAM);
             if (!streams) {

@@ -234,8 +234,8 @@ class OidcLoginTest {
         "GET, Accept: text/html, Upgrade: websocket",
         "GET, Authorization: Bearer x, Cookie: __Host-scrimp_login.sso="
     })
-    void whatIsNoNavigationGets401(String method, String one, String other) throws IOException {
-        Reply reply = browser.send(method, WIKI, one, other);
+    void whatIsNoNavigationGets401(String method, String first, String other) throws IOException {
+        Reply reply = browser.send(method, WIKI, first, other);
 
         assertThat(reply.status()).isEqualTo(401);
         assertThat(reply.headers("Set-Cookie")).isEmpty();

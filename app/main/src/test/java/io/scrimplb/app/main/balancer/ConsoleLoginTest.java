@@ -144,8 +144,8 @@ final class ConsoleLoginTest {
     void aLinkLogsInOnceInTheWholeClusterAndItsSessionOutlastsARestartUntilItEnds() throws Exception {
         lb.start(console(""));
         InProcessBalancer other = balancer("b").joining(lb).start(console(""));
-        for (InProcessBalancer each : List.of(lb, other)) {
-            await().until(() -> each.admin("GET /api/v1/config", "")
+        for (InProcessBalancer balancer : List.of(lb, other)) {
+            await().until(() -> balancer.admin("GET /api/v1/config", "")
                             .json()
                             .at("/load-balancers/present")
                             .size()
@@ -191,8 +191,8 @@ final class ConsoleLoginTest {
                 .json()
                 .path("tokens")
                 .valueStream()
-                .filter(one -> one.path("kind").asText().equals("session"))
-                .map(one -> one.path("id").asText())
+                .filter(token -> token.path("kind").asText().equals("session"))
+                .map(token -> token.path("id").asText())
                 .toList();
         assertThat(sessions).hasSize(1);
         lb.admin("POST /api/v1/revocations", "{'name': '" + sessions.get(0) + "'}")
@@ -291,7 +291,8 @@ final class ConsoleLoginTest {
                                 .formatted(provider.url(), TestProvider.CLIENT, TestProvider.SECRET)
                         + console("login: sso, operators: {emails: anna@a.test}"));
 
-        Response begun = await().until(() -> ask("GET /login", "", "Accept: text/html"), one -> one.status() == 302);
+        Response begun =
+                await().until(() -> ask("GET /login", "", "Accept: text/html"), response -> response.status() == 302);
         String callback =
                 provider.authorize(begun.headers("Location").get(0), claims -> claims.put("email", "anna@a.test"));
         Response back = ask("GET " + callback.replaceFirst("https://[^/]+", ""), "", cookie(begun));

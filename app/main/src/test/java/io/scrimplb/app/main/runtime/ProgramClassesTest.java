@@ -29,11 +29,11 @@ class ProgramClassesTest {
         Path jar = directory.resolve("program.jar");
         List<Class<?>> content = List.of(Used.class, Late.class, StateDirectory.class);
         try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar))) {
-            for (Class<?> each : content) {
-                String name = each.getName().replace('.', '/') + ".class";
+            for (Class<?> type : content) {
+                String name = type.getName().replace('.', '/') + ".class";
                 out.putNextEntry(new JarEntry(name));
                 try (InputStream in =
-                        Objects.requireNonNull(each.getClassLoader().getResourceAsStream(name))) {
+                        Objects.requireNonNull(type.getClassLoader().getResourceAsStream(name))) {
                     in.transferTo(out);
                 }
             }

@@ -122,8 +122,9 @@ public record AuthSpec(
 
     private static List<String> exemptDomains(ConditionalSpec filter) {
         return filter.unless().stream()
-                .filter(one -> !one.needsHttp() && one.clients().isEmpty())
-                .flatMap(one -> one.domains().stream())
+                .filter(condition ->
+                        !condition.needsHttp() && condition.clients().isEmpty())
+                .flatMap(condition -> condition.domains().stream())
                 .toList();
     }
 

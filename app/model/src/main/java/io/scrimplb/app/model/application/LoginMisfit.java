@@ -60,8 +60,9 @@ public record LoginMisfit(String fault, String remedy) {
         if (!(filter.unconditional() instanceof AuthSpec auth) || auth.login().isEmpty()) {
             return Optional.empty();
         }
-        Optional<LoginConfig> named =
-                logins.stream().filter(one -> one.name().equals(auth.login())).findFirst();
+        Optional<LoginConfig> named = logins.stream()
+                .filter(login -> login.name().equals(auth.login()))
+                .findFirst();
         return of(auth, named)
                 .map(misfit -> "auth " + misfit.text("clients"))
                 .or(() -> named.flatMap(login -> AuthSpec.hostsOf(filter, hosts).stream()

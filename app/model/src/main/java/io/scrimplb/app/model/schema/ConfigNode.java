@@ -72,7 +72,7 @@ public sealed interface ConfigNode {
         @Override
         public Sequence from(ValueOrigin place) {
             return new Sequence(
-                    place, elements.stream().map(each -> each.from(place)).toList());
+                    place, elements.stream().map(element -> element.from(place)).toList());
         }
 
         @Override

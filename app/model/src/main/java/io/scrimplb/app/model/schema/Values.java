@@ -128,8 +128,8 @@ public final class Values {
                 return Optional.of(convert(value, element));
             } else if (value instanceof List<?> list) {
                 List<Object> elements = new ArrayList<>();
-                for (Object each : expandPresets(list)) {
-                    elements.add(convert(each, element));
+                for (Object candidate : expandPresets(list)) {
+                    elements.add(convert(candidate, element));
                 }
                 return generic.getRawType() == Set.class ? Set.copyOf(elements) : List.copyOf(elements);
             }

@@ -243,7 +243,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         return Stream.concat(
                         loaded.config().loadBalancer().staticBackends().stream(),
                         documents.config().staticBackends().stream())
-                .anyMatch(one -> one.listenPort() == null);
+                .anyMatch(backend -> backend.listenPort() == null);
     }
 
     /** Applies a new set of shared documents. Never blocks. Must not be called concurrently. */
@@ -277,7 +277,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         List<Application> closed = new ArrayList<>();
         all.contents("static-backends").forEach((name, text) -> {
             if (!read.hasStaticBackend(name)) {
-                SharedConfigReader.placeholder(name, text).ifPresent(one -> closed.add(one));
+                SharedConfigReader.placeholder(name, text).ifPresent(placeholder -> closed.add(placeholder));
             }
         });
         return closed;
@@ -343,16 +343,17 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private static List<String> misfits(SharedConfig changed, RegistryStatus known) {
         Stream<String> ofUdp = known.applications().stream()
                 .filter(ApplicationStatus::isUdp)
-                .flatMap(one -> changed.application(one.name()).settings().notForUdp().stream()
-                        .map(key -> "applications/" + one.name() + ": " + key
+                .flatMap(application -> changed.application(application.name()).settings().notForUdp().stream()
+                        .map(key -> "applications/" + application.name() + ": " + key
                                 + " does not work with protocol udp; remove it"));
         Stream<String> ofHttp = known.applications().stream()
-                .filter(one -> one.protocol() != null && NOT_HTTP.contains(one.protocol()))
-                .filter(one -> changed.application(one.name())
+                .filter(application -> application.protocol() != null && NOT_HTTP.contains(application.protocol()))
+                .filter(application -> changed.application(application.name())
                         .settings()
-                        .needsHttp(ApplicationProtocol.TLS.label().equals(one.protocol())))
-                .map(one -> "applications/" + one.name()
-                        + ": has a filter, condition or limit that needs HTTP, but the protocol is " + one.protocol()
+                        .needsHttp(ApplicationProtocol.TLS.label().equals(application.protocol())))
+                .map(application -> "applications/" + application.name()
+                        + ": has a filter, condition or limit that needs HTTP, but the protocol is "
+                        + application.protocol()
                         + "; use only the 'allow' and 'deny' filters, and only 'clients' conditions");
         return Stream.concat(ofHttp, ofUdp).toList();
     }

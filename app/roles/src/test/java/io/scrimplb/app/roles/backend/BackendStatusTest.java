@@ -65,19 +65,19 @@ class BackendStatusTest {
     @Test
     void refusalsAreProblemsUntilTheLoadBalancerWithdrawsThemOrLeaves() {
         BackendStatus status = new BackendStatus(() -> Announcement.NONE, true, Claims.UNLIMITED);
-        Member one = member("lb1", Role.LOAD_BALANCER);
-        Member two = member("lb2", Role.LOAD_BALANCER);
+        Member first = member("lb1", Role.LOAD_BALANCER);
+        Member second = member("lb2", Role.LOAD_BALANCER);
 
-        status.reported(one, List.of("application blog: no", "application shop: no"));
-        status.reported(two, List.of("application blog: no"));
-        status.reported(one, List.of("application blog: no"));
+        status.reported(first, List.of("application blog: no", "application shop: no"));
+        status.reported(second, List.of("application blog: no"));
+        status.reported(first, List.of("application blog: no"));
         assertThat(problems(status))
                 .containsExactlyInAnyOrder(
                         "load balancer lb2: application blog: no", "load balancer lb1: application blog: no");
 
-        status.reported(one, List.of());
+        status.reported(first, List.of());
         assertThat(problems(status)).containsExactly("load balancer lb2: application blog: no");
-        status.viewChanged(new ClusterView(SELF, List.of(SELF, one), Set.of()));
+        status.viewChanged(new ClusterView(SELF, List.of(SELF, first), Set.of()));
         assertThat(problems(status)).isEmpty();
     }
 

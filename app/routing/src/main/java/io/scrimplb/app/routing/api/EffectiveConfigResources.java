@@ -174,7 +174,7 @@ public final class EffectiveConfigResources {
         String name = request.variable("application");
         RegistryStatus now = known.get();
         Optional<ApplicationStatus> application = now.applications().stream()
-                .filter(one -> one.name().equals(name))
+                .filter(candidate -> candidate.name().equals(name))
                 .findFirst();
         if (application.isEmpty()) {
             return Reply.text(
@@ -250,9 +250,10 @@ public final class EffectiveConfigResources {
         if (!member.equals(EndpointSpec.STATIC_MEMBER)) {
             return own.apply(application)
                     .filter(origin -> known.get().members().stream()
-                            .anyMatch(one -> one.self() && one.handle().equals(member)))
+                            .anyMatch(candidate ->
+                                    candidate.self() && candidate.handle().equals(member)))
                     .orElseGet(() -> new ValueOrigin.Announced(known.get().members().stream()
-                            .filter(one -> one.handle().equals(member))
+                            .filter(candidate -> candidate.handle().equals(member))
                             .findFirst()
                             .map(MemberStatus::host)
                             .orElse(member)));

@@ -89,7 +89,7 @@ public final class DrainTracker {
                 needed.addAll(answer.needed());
                 answer.usage().forEach((name, usage) -> {
                     int count = usage.endpoints().stream()
-                            .filter(one -> one.role() != ApplicationUsage.EndpointRole.WITHDRAWN)
+                            .filter(endpoint -> endpoint.role() != ApplicationUsage.EndpointRole.WITHDRAWN)
                             .mapToInt(ApplicationUsage.OfEndpoint::streams)
                             .sum();
                     if (count > 0 && answer.inFlight().containsKey(name)) {

@@ -392,7 +392,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         if (!waiting.isEmpty() && !pacer.requested() && !behind) {
             List<CompletableFuture<ControlStatus>> done = List.copyOf(waiting);
             waiting.clear();
-            done.forEach(one -> one.complete(status));
+            done.forEach(future -> future.complete(status));
         }
         long now = System.nanoTime();
         pacer.worked(now, now - start);
@@ -406,7 +406,8 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                 outcome.members().forEach(this::report);
                 if (view.view().count(Role.LOAD_BALANCER) > 1
                         && outcome.members().stream()
-                                .anyMatch(one -> one.role() == Role.LOAD_BALANCER && one.event() == MemberEvent.JOIN)) {
+                                .anyMatch(member ->
+                                        member.role() == Role.LOAD_BALANCER && member.event() == MemberEvent.JOIN)) {
                     problemTracker.found();
                 }
                 return outcome.changed();

@@ -76,8 +76,8 @@ public final class ApplicationChecks implements AutoCloseable {
     public synchronized void follow(Map<Application, InetSocketAddress> applications) {
         followed = applications;
         List<UpstreamSpec> checked = applications.entrySet().stream()
-                .filter(one -> !held.contains(one.getKey().name()))
-                .flatMap(one -> LocalUpstream.of(one.getKey(), one.getValue()).stream())
+                .filter(entry -> !held.contains(entry.getKey().name()))
+                .flatMap(entry -> LocalUpstream.of(entry.getKey(), entry.getValue()).stream())
                 .filter(upstream -> upstream.health().check().isPresent())
                 .map(ApplicationChecks::oftener)
                 .toList();
@@ -120,7 +120,7 @@ public final class ApplicationChecks implements AutoCloseable {
             return CompletableFuture.completedFuture(new CheckResult(CheckResult.Kind.FAILED, "it cannot be checked"));
         }
         Optional<HealthCheckSpec> own = upstream.health().check();
-        HealthCheckSpec check = own.filter(one -> one.path().isPresent())
+        HealthCheckSpec check = own.filter(candidate -> candidate.path().isPresent())
                 .orElseGet(() -> new HealthCheckSpec(
                         Optional.of(firstPath(application, upstream)),
                         own.flatMap(HealthCheckSpec::host),

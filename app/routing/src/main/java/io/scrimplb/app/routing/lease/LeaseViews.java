@@ -51,7 +51,8 @@ final class LeaseViews {
         Map<String, RolloutPlan> plans = new HashMap<>();
         status.registry()
                 .applications()
-                .forEach(one -> plans.put(one.name(), one.rollout().plan()));
+                .forEach(application ->
+                        plans.put(application.name(), application.rollout().plan()));
         return leases.stream()
                 .map(lease -> of(
                         lease,
@@ -71,7 +72,9 @@ final class LeaseViews {
 
     private LeaseView of(
             Lease lease, LastCheck check, Optional<LeaseStatus> registered, Map<String, RolloutPlan> plans, long now) {
-        RolloutPlan plan = registered.map(one -> plans.get(one.application())).orElse(RolloutPlan.NONE);
+        RolloutPlan plan = registered
+                .map(registration -> plans.get(registration.application()))
+                .orElse(RolloutPlan.NONE);
         LeasedEndpoint known = lease.endpoint();
         Long reported = elsewhere.get(lease.id());
         long seen = check.passedNanos().orElse(reported == null ? 0 : reported);
@@ -95,7 +98,9 @@ final class LeaseViews {
                         .filter(any -> waits.isEmpty())
                         .map(LeaseStatus::routes)
                         .orElse(List.of()),
-                Stream.concat(waits.stream(), registered.stream().flatMap(one -> one.problems().stream()))
+                Stream.concat(
+                                waits.stream(),
+                                registered.stream().flatMap(registration -> registration.problems().stream()))
                         .toList());
     }
 
@@ -125,7 +130,7 @@ final class LeaseViews {
         return answered;
     }
 
-    private static long later(long one, long other) {
-        return one - other > 0 ? one : other;
+    private static long later(long first, long other) {
+        return first - other > 0 ? first : other;
     }
 }

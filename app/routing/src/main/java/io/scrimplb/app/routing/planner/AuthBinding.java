@@ -174,10 +174,10 @@ final class AuthBinding {
     }
 
     private static boolean overlap(Collection<String> some, Collection<String> others) {
-        return some.stream().anyMatch(one -> others.stream().anyMatch(other -> overlap(one, other)));
+        return some.stream().anyMatch(domain -> others.stream().anyMatch(other -> overlap(domain, other)));
     }
 
-    private static boolean overlap(String one, String other) {
-        return Claims.covers(one, other) || Claims.covers(other, one);
+    private static boolean overlap(String domain, String other) {
+        return Claims.covers(domain, other) || Claims.covers(other, domain);
     }
 }

@@ -224,7 +224,7 @@ public record EndpointAddressRules(
 
     /** Returns whether packets sent to an address reach this host, possibly through NAT. */
     private boolean reachesThisHost(InetAddress address) {
-        return isThisHost(address) || forbidden.stream().anyMatch(one -> address.equals(one.getAddress()));
+        return isThisHost(address) || forbidden.stream().anyMatch(socket -> address.equals(socket.getAddress()));
     }
 
     /** Returns whether a connection to {@code endpoint} would reach a local socket bound to {@code bound}. */

@@ -92,8 +92,8 @@ final class ApplicationProblems {
         boolean quiet = listed.isEmpty()
                 && !endpoints.isEmpty()
                 && application.rollout().plan().versions().isEmpty();
-        for (Judged one : endpoints) {
-            quiet &= works(one) && one.notes().isEmpty();
+        for (Judged judged : endpoints) {
+            quiet &= works(judged) && judged.notes().isEmpty();
         }
         if (quiet) {
             return List.of();
@@ -105,7 +105,7 @@ final class ApplicationProblems {
                 .limit(MAX_NAMED)
                 .forEach(found::add);
         List<Judged> failing = endpoints.stream()
-                .filter(one -> !one.cause().isEmpty())
+                .filter(judged -> !judged.cause().isEmpty())
                 .limit(MAX_NAMED)
                 .toList();
         Optional<Problem> refusal = listed.stream().filter(Problem::isError).findFirst();
@@ -115,7 +115,8 @@ final class ApplicationProblems {
                 || (!served
                         && failing.isEmpty()
                         && refusal.isPresent()
-                        && endpoints.stream().noneMatch(one -> EndpointFindings.isOutOfService(one.endpoint())))) {
+                        && endpoints.stream()
+                                .noneMatch(judged -> EndpointFindings.isOutOfService(judged.endpoint())))) {
             lost.remove(name);
             refusal.ifPresent(why -> found.set(
                     found.indexOf(why),
@@ -125,14 +126,14 @@ final class ApplicationProblems {
                             .withSince(why.since())));
             found.addAll(explained);
         } else if (served) {
-            for (Judged one : failing) {
-                String label = one.endpoint().label();
+            for (Judged judged : failing) {
+                String label = judged.endpoint().label();
                 found.add(RoutingProblem.APPLICATION_DEGRADED
                         .about(name, arg("endpoint", label))
-                        .withCause(one.cause().orElseThrow())
+                        .withCause(judged.cause().orElseThrow())
                         .withKey(label)
-                        .withEndpoint(one.endpoint().address())
-                        .withReporter(one.endpoint().member()));
+                        .withEndpoint(judged.endpoint().address())
+                        .withReporter(judged.endpoint().member()));
             }
         } else if (!failing.isEmpty()) {
             found.add(down(
@@ -155,18 +156,19 @@ final class ApplicationProblems {
                     .map(Judged::endpoint)
                     .filter(EndpointFindings::isOutOfService)
                     .findFirst()
-                    .ifPresent(one -> found.add(down(
+                    .ifPresent(judged -> found.add(down(
                             name,
-                            List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(name, arg("endpoint", one.label()))))));
+                            List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(
+                                    name, arg("endpoint", judged.label()))))));
         }
         versions(application, found);
         return found;
     }
 
-    private static boolean works(Judged one) {
-        return one.cause().isEmpty()
-                && !EndpointFindings.isOutOfService(one.endpoint())
-                && !one.endpoint().facts().containsKey(EndpointFact.WAITING);
+    private static boolean works(Judged judged) {
+        return judged.cause().isEmpty()
+                && !EndpointFindings.isOutOfService(judged.endpoint())
+                && !judged.endpoint().facts().containsKey(EndpointFact.WAITING);
     }
 
     private static Problem down(String name, List<Problem> causes) {
@@ -210,10 +212,10 @@ final class ApplicationProblems {
         Map<String, String> machines = lastMachines;
         if (machines == null) {
             machines = last.stream()
-                    .filter(one -> !one.endpoints().isEmpty())
+                    .filter(application -> !application.endpoints().isEmpty())
                     .collect(Collectors.toMap(
                             ApplicationStatus::name,
-                            one -> one.endpoints().get(0).machine(),
+                            application -> application.endpoints().get(0).machine(),
                             (first, same) -> first));
             lastMachines = machines;
         }
@@ -236,15 +238,15 @@ final class ApplicationProblems {
         }
         Map<String, Lost> missing = new TreeMap<>(lost);
         all.forEach(application -> missing.remove(application.name()));
-        missing.forEach((name, one) -> {
-            if (one.machine().isEmpty()
-                    || machines.present().contains(one.machine())
-                    || (one.invited() && !machines.absent().contains(one.machine()))
-                    || now.isBefore(one.forgottenAt().minus(NEAR))
-                    || now.isAfter(one.forgottenAt().plus(MISSED_FOR))) {
+        missing.forEach((name, absence) -> {
+            if (absence.machine().isEmpty()
+                    || machines.present().contains(absence.machine())
+                    || (absence.invited() && !machines.absent().contains(absence.machine()))
+                    || now.isBefore(absence.forgottenAt().minus(NEAR))
+                    || now.isAfter(absence.forgottenAt().plus(MISSED_FOR))) {
                 lost.remove(name);
             } else {
-                forgotten.accept(down(name, List.of(withoutEndpoint(name, one, machines))));
+                forgotten.accept(down(name, List.of(withoutEndpoint(name, absence, machines))));
             }
         });
     }

@@ -203,9 +203,9 @@ final class EndpointFindings {
         boolean offered = said.kind().equals(Subject.APPLICATION_FILE)
                 && !said.name().isEmpty()
                 && applications.stream()
-                        .filter(one -> one.name().equals(said.name()))
-                        .flatMap(one -> one.endpoints().stream())
-                        .anyMatch(one -> one.member().equals(member.handle()));
+                        .filter(application -> application.name().equals(said.name()))
+                        .flatMap(application -> application.endpoints().stream())
+                        .anyMatch(endpoint -> endpoint.member().equals(member.handle()));
         // Add the host name to the problem's key, so that identical errors on two machines remain separate problems.
         return offered
                 ? problem.withSubject(Subject.application(said.name())).withKey(problem.key() + ' ' + member.host())

@@ -118,9 +118,9 @@ public final class ProblemMonitor {
             List<Judged> own = new ArrayList<>(application.endpoints().size());
             List<EndpointStatus> shown = new ArrayList<>(application.endpoints().size());
             for (EndpointStatus endpoint : application.endpoints()) {
-                Judged one = findings.judge(application, withLocalTarget(endpoint));
-                own.add(one);
-                shown.add(one.endpoint());
+                Judged result = findings.judge(application, withLocalTarget(endpoint));
+                own.add(result);
+                shown.add(result.endpoint());
             }
             endpoints.put(application.name(), own);
             judged.add(shown.equals(application.endpoints()) ? application : application.with(shown));
@@ -151,11 +151,12 @@ public final class ProblemMonitor {
         }
         state.certificates().forEach(certificate -> certificate.fault().ifPresent(all::add));
 
-        if (all.stream().anyMatch(one -> one.subject().kind().equals("certificate") && one.isError())) {
+        if (all.stream().anyMatch(problem -> problem.subject().kind().equals("certificate") && problem.isError())) {
             // When a certificate is unusable, the self-signed one is served instead, which is reported as a second
             // problem. Downgrade that problem to a warning, so that the root cause is listed first.
-            all.replaceAll(
-                    one -> one.state().equals(Problem.SELF_SIGNED) ? one.withSeverity(Problem.Severity.WARNING) : one);
+            all.replaceAll(problem -> problem.state().equals(Problem.SELF_SIGNED)
+                    ? problem.withSeverity(Problem.Severity.WARNING)
+                    : problem);
         }
         List<Problem> found = new ArrayList<>();
         ofMembers(state, machine, findings, endpoints, found);

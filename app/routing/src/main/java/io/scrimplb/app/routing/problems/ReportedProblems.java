@@ -124,7 +124,8 @@ public final class ReportedProblems implements AnnouncementEvents {
                 member.id(),
                 new Known(
                         nat(member, announcement, facts),
-                        announcement.applications().stream().anyMatch(one -> one.listenPort() == null)));
+                        announcement.applications().stream()
+                                .anyMatch(application -> application.listenPort() == null)));
     }
 
     private static Optional<Problem> nat(Member member, Announcement announcement, MemberFacts facts) {

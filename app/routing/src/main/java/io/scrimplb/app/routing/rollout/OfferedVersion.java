@@ -23,8 +23,8 @@ public record OfferedVersion(
      * settings win.
      */
     private static final Comparator<RolloutSettings> CAUTIOUS = Comparator.comparing(
-                    (RolloutSettings one) -> !one.gate())
-            .thenComparing(one -> !one.hasCanary())
+                    (RolloutSettings candidate) -> !candidate.gate())
+            .thenComparing(candidate -> !candidate.hasCanary())
             .thenComparing(RolloutSettings::toString);
 
     public OfferedVersion {
@@ -37,7 +37,7 @@ public record OfferedVersion(
      */
     static List<OfferedVersion> joined(List<OfferedVersion> all) {
         SortedMap<ApplicationVersion, OfferedVersion> joined = new TreeMap<>();
-        all.forEach(one -> joined.merge(one.version, one, OfferedVersion::join));
+        all.forEach(offer -> joined.merge(offer.version, offer, OfferedVersion::join));
         return List.copyOf(joined.values());
     }
 

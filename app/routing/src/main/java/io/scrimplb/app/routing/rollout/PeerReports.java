@@ -93,9 +93,9 @@ final class PeerReports {
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
         List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
         boolean before = stopped;
-        stopped = !serving.isEmpty() && serving.stream().allMatch(one -> traffic.hasStopped(application, one));
+        stopped = !serving.isEmpty() && serving.stream().allMatch(version -> traffic.hasStopped(application, version));
         long now = serving.stream()
-                .mapToLong(one -> traffic.goodResponses(application, one))
+                .mapToLong(version -> traffic.goodResponses(application, version))
                 .sum();
         boolean answered = traffic.takeProbeAnswer(application) || now > responses;
         stoppedFor = stopped && before ? stoppedFor.plus(elapsed) : Duration.ZERO;

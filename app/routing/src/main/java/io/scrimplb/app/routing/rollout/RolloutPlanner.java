@@ -56,7 +56,7 @@ final class RolloutPlanner {
     static RolloutPlan plan(
             RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
         Map<ApplicationVersion, OfferedVersion> all = new HashMap<>();
-        offered.forEach(one -> all.put(one.version(), one));
+        offered.forEach(offer -> all.put(offer.version(), offer));
         Set<ApplicationVersion> servedElsewhere = new HashSet<>();
         for (List<ApplicationVersion> together : elsewhere.serving()) {
             servedElsewhere.addAll(together);
@@ -92,7 +92,7 @@ final class RolloutPlanner {
      */
     static RolloutPlan undecided(RolloutState state, List<OfferedVersion> offered) {
         RolloutPlanner planner = new RolloutPlanner(state, state.current());
-        offered.forEach(one -> planner.keep(one, Role.WAITING, RolloutPlan.UNDECIDED));
+        offered.forEach(offer -> planner.keep(offer, Role.WAITING, RolloutPlan.UNDECIDED));
         return planner.result(false, false, Optional.empty());
     }
 
@@ -107,7 +107,9 @@ final class RolloutPlanner {
      * versions disagree, the highest version's setting wins.
      */
     private static Optional<HashKey> pin(List<OfferedVersion> offered) {
-        return offered.stream().flatMap(one -> one.settings().pin().stream()).reduce((lower, higher) -> higher);
+        return offered.stream()
+                .flatMap(offer -> offer.settings().pin().stream())
+                .reduce((lower, higher) -> higher);
     }
 
     /**
@@ -144,15 +146,15 @@ final class RolloutPlanner {
      * <li>the nearest version
      * </ol>
      *
-     * @param of the version to replace
+     * @param reference the version to replace
      */
-    private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion of) {
+    private static Comparator<ApplicationVersion> successors(RolloutState state, ApplicationVersion reference) {
         return Comparator.comparing((ApplicationVersion version) ->
                         state.mark(version).map(mark -> mark.kind().ordinal()).orElse(-1))
-                .thenComparing(version -> !version.isSameReleaseLine(of))
-                .thenComparing(version -> version.compareTo(of) < 0)
-                .thenComparing(
-                        (first, second) -> first.compareTo(of) < 0 ? second.compareTo(first) : first.compareTo(second));
+                .thenComparing(version -> !version.isSameReleaseLine(reference))
+                .thenComparing(version -> version.compareTo(reference) < 0)
+                .thenComparing((first, second) ->
+                        first.compareTo(reference) < 0 ? second.compareTo(first) : first.compareTo(second));
     }
 
     private void admit(OfferedVersion other) {
@@ -178,10 +180,10 @@ final class RolloutPlanner {
             return Optional.of("waits, because " + MAX_VERSIONS + " versions are already serving");
         }
         return admitted.stream()
-                .filter(one -> !one.isCompatibleWith(other))
+                .filter(offer -> !offer.isCompatibleWith(other))
                 .findFirst()
-                .map(one -> "waits, because it is not compatible with " + one.version()
-                        + (one.isElsewhere() ? ", which only other load balancers can reach" : "")
+                .map(offer -> "waits, because it is not compatible with " + offer.version()
+                        + (offer.isElsewhere() ? ", which only other load balancers can reach" : "")
                         + "; to switch, stop the serving version or promote the waiting one");
     }
 
@@ -191,9 +193,9 @@ final class RolloutPlanner {
         }
     }
 
-    private Entry entry(OfferedVersion one, Role role, int percent, String why) {
-        boolean held = !one.version().equals(current) && state.isMarked(one.version(), Mark.Kind.HELD);
-        return new Entry(one.version(), one.endpoints(), role, percent, held, why);
+    private Entry entry(OfferedVersion offer, Role role, int percent, String why) {
+        boolean held = !offer.version().equals(current) && state.isMarked(offer.version(), Mark.Kind.HELD);
+        return new Entry(offer.version(), offer.endpoints(), role, percent, held, why);
     }
 
     /**
@@ -203,7 +205,8 @@ final class RolloutPlanner {
     private void divide() {
         admitted.sort(Comparator.comparing(OfferedVersion::version).reversed());
         List<OfferedVersion> canaries = admitted.stream()
-                .filter(one -> !one.version().equals(current) && one.settings().hasCanary())
+                .filter(offer ->
+                        !offer.version().equals(current) && offer.settings().hasCanary())
                 // A canary serves only a share of the clients, so at least one version must be left to serve the rest.
                 // That is normally the current version, but it may be unreachable.
                 .limit(admitted.size() - 1L)
@@ -215,11 +218,11 @@ final class RolloutPlanner {
             Collections.reverse(admitted);
         }
         OfferedVersion first = admitted.get(0);
-        for (OfferedVersion one : admitted) {
-            if (one.equals(first) || prefer == RolloutSettings.Prefer.NONE) {
-                serving.add(entry(one, Role.SERVING, 0, "serves"));
+        for (OfferedVersion offer : admitted) {
+            if (offer.equals(first) || prefer == RolloutSettings.Prefer.NONE) {
+                serving.add(entry(offer, Role.SERVING, 0, "serves"));
             } else {
-                serving.add(entry(one, Role.SPARE, 0, "gets the requests that " + first.version() + " cannot take"));
+                serving.add(entry(offer, Role.SPARE, 0, "gets the requests that " + first.version() + " cannot take"));
             }
         }
         if (!canaries.isEmpty()) {

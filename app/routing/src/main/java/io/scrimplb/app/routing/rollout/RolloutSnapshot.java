@@ -103,7 +103,7 @@ public record RolloutSnapshot(
     }
 
     boolean isOffered(ApplicationVersion version) {
-        return offered.stream().anyMatch(one -> one.version().equals(version));
+        return offered.stream().anyMatch(offer -> offer.version().equals(version));
     }
 
     public RolloutStatus status() {

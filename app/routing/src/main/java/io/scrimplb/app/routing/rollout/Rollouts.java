@@ -269,7 +269,7 @@ public final class Rollouts {
                 .orElseThrow(() -> new RolloutAction.Refused(application + " has no endpoint with that version; it has "
                         + before.versions().stream()
                                 .limit(RolloutPlanner.MAX_VERSIONS)
-                                .map(one -> one.version().toString())
+                                .map(candidate -> candidate.version().toString())
                                 .collect(Collectors.joining(", "))));
         return rollout.decide(action, entry, who, dryRun, now).changesSince(before);
     }

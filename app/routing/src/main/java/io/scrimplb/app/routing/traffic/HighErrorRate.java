@@ -103,11 +103,11 @@ public final class HighErrorRate {
         lastDown.values().removeIf(nanos -> nowNanos - nanos > AFTER_OUTAGE.toNanos());
         Set<String> suspects = new HashSet<>(present.keySet());
         traffic.requests().stream()
-                .filter(one -> one.recent(StatusClass.SERVER_ERROR, nowNanos) > 0)
-                .forEach(one -> suspects.add(one.application()));
+                .filter(counters -> counters.recent(StatusClass.SERVER_ERROR, nowNanos) > 0)
+                .forEach(counters -> suspects.add(counters.application()));
         traffic.endpoints().stream()
-                .filter(one -> one.recentFailures(nowNanos) > 0)
-                .forEach(one -> suspects.add(one.application()));
+                .filter(counters -> counters.recentFailures(nowNanos) > 0)
+                .forEach(counters -> suspects.add(counters.application()));
         suspects.removeAll(lastDown.keySet());
         Map<String, Found> before = present;
         present = new HashMap<>();
@@ -152,7 +152,7 @@ public final class HighErrorRate {
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
         return now.endpoint().isEmpty()
                 && application.endpoints().stream()
-                        .filter(one -> rates.apply(one).errors() > 0)
+                        .filter(endpoint -> rates.apply(endpoint).errors() > 0)
                         .map(EndpointStatus::address)
                         .toList()
                         .equals(List.of(before.endpoint()));
@@ -169,10 +169,11 @@ public final class HighErrorRate {
             Function<EndpointStatus, Rates> rates) {
         Rates unwanted = all.unwanted(causes);
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
-        boolean sick = blamed.filter(one -> rates.apply(one).share() > SICK).isPresent();
+        boolean sick =
+                blamed.filter(endpoint -> rates.apply(endpoint).share() > SICK).isPresent();
         // Report nothing if the failing endpoint has just been taken out of service. The problem is solved, although
         // the rates still include that endpoint's errors.
-        boolean helped = blamed.filter(one -> !one.serves()).isPresent();
+        boolean helped = blamed.filter(endpoint -> !endpoint.serves()).isPresent();
         if (unwanted.errors() < FEWEST || helped || (unwanted.share() < FAILING && !sick)) {
             return Optional.empty();
         }
@@ -213,7 +214,8 @@ public final class HighErrorRate {
                 endpoints.stream().map(rates).mapToDouble(Rates::requests).sum();
         double errors = endpoints.stream().map(rates).mapToDouble(Rates::errors).sum();
         return endpoints.stream()
-                .max(Comparator.comparingDouble(one -> rates.apply(one).errors()))
+                .max(Comparator.comparingDouble(
+                        endpoint -> rates.apply(endpoint).errors()))
                 .filter(worst -> {
                     Rates own = rates.apply(worst);
                     Rates others = new Rates(requests - own.requests(), errors - own.errors());

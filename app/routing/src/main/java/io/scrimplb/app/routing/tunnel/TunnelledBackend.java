@@ -76,7 +76,7 @@ final class TunnelledBackend {
         sharedNetworks =
                 isUnrestrictedOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
         Set<Ways> candidates = new LinkedHashSet<>();
-        next.applications().forEach(one -> ways(one).ifPresent(candidates::add));
+        next.applications().forEach(application -> ways(application).ifPresent(candidates::add));
         path.endpoints(candidates);
     }
 
@@ -128,7 +128,9 @@ final class TunnelledBackend {
 
     /** Returns true if no endpoint needs the tunnel. */
     boolean isDirect() {
-        return isAnyDirect() && announcement.applications().stream().allMatch(one -> !one.hasPort() || isDirect(one));
+        return isAnyDirect()
+                && announcement.applications().stream()
+                        .allMatch(application -> !application.hasPort() || isDirect(application));
     }
 
     private boolean isDirect(Application application) {
@@ -183,7 +185,7 @@ final class TunnelledBackend {
         if (HostAddresses.isLocal(own) && HostAddresses.isLocal(seen)) {
             // Use loopback for a backend on this host, but not for a child load balancer. Over loopback, the child
             // cannot tell our trusted connections from those of any local user.
-            boolean child = announcement.applications().stream().anyMatch(one -> one.branch() != null);
+            boolean child = announcement.applications().stream().anyMatch(application -> application.branch() != null);
             return child ? Optional.empty() : Optional.of(own.isLoopbackAddress() ? own : LOOPBACK);
         }
         // If the reported and observed addresses differ, the backend is behind a NAT and we cannot connect directly.
@@ -197,9 +199,9 @@ final class TunnelledBackend {
      */
     List<Application> atOwnListener() {
         List<Application> same = announcement.applications().stream()
-                .filter(one -> !one.protocol().usesTcp()
-                        && one.host() == null
-                        && Objects.equals(one.listenPort(), one.applicationPort()))
+                .filter(application -> !application.protocol().usesTcp()
+                        && application.host() == null
+                        && Objects.equals(application.listenPort(), application.applicationPort()))
                 .toList();
         return !same.isEmpty()
                         && facts.address().filter(HostAddresses::isLocal).isPresent()
@@ -225,7 +227,9 @@ final class TunnelledBackend {
      */
     void announceTo(AnnouncementEvents next) {
         List<Application> applications = address.map(tunnel -> announcement.applications().stream()
-                        .map(one -> !one.hasPort() || isDirect(one) ? one : through(tunnel, one))
+                        .map(application -> !application.hasPort() || isDirect(application)
+                                ? application
+                                : through(tunnel, application))
                         .toList())
                 .orElseGet(() -> announcement.applications().stream()
                         .filter(Application::isClosed)

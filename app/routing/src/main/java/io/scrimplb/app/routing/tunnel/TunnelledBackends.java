@@ -198,7 +198,8 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
             return;
         }
         Map<TunnelledBackend.Ways, CompletableFuture<Answer>> answers = new HashMap<>();
-        for (var ways : backend.path.due(one -> failing.contains(Endpoint.label(one.direct())), System.nanoTime())) {
+        for (var ways :
+                backend.path.due(endpoint -> failing.contains(Endpoint.label(endpoint.direct())), System.nanoTime())) {
             boolean inUse = backend.path.isDirect(ways);
             answers.put(
                     ways,
@@ -270,8 +271,8 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
         for (TunnelledBackend backend : backends.values()) {
             backend.atOwnListener().stream()
                     .limit(1)
-                    .forEach(one -> problems.add(
-                            RoutingProblem.UDP_PORT_CONFLICT.about(one.name(), arg("port", one.applicationPort()))));
+                    .forEach(application -> problems.add(RoutingProblem.UDP_PORT_CONFLICT.about(
+                            application.name(), arg("port", application.applicationPort()))));
             Instant since = backend.downSince;
             if (since == null || backend.isDirect() || backend.isLeaving()) {
                 continue;

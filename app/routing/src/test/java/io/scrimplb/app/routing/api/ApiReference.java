@@ -82,11 +82,11 @@ final class ApiReference {
                     .append(table(
                             "Parameter",
                             call.parameters().stream()
-                                    .map(one -> row(
-                                            one.path("name").asText(),
-                                            one.path("schema"),
-                                            one.path("description").asText(),
-                                            one.path("required").asBoolean()))
+                                    .map(parameter -> row(
+                                            parameter.path("name").asText(),
+                                            parameter.path("schema"),
+                                            parameter.path("description").asText(),
+                                            parameter.path("required").asBoolean()))
                                     .collect(Collectors.joining())));
             page.append(shape(
                     "Body", resolved(call.description().path("requestBody")).at(JSON)));

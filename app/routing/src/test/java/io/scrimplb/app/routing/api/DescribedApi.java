@@ -75,11 +75,11 @@ public final class DescribedApi {
             return "is not described in src/main/resources/io/scrimplb/app/core/admin/openapi of its module";
         }
         List<JsonNode> parameters = new ArrayList<>();
-        operation.description().path("parameters").forEach(each -> parameters.add(resolved(each)));
+        operation.description().path("parameters").forEach(parameter -> parameters.add(resolved(parameter)));
         document.path("paths")
                 .path(operation.path())
                 .path("parameters")
-                .forEach(each -> parameters.add(resolved(each)));
+                .forEach(parameter -> parameters.add(resolved(parameter)));
         String target = operation.path();
         String query = "";
         for (JsonNode parameter : parameters) {

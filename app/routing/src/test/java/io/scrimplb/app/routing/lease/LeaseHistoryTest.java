@@ -254,9 +254,9 @@ class LeaseHistoryTest {
             }
             for (int second = 0; second < 60; second += 5) {
                 pass(Duration.ofSeconds(5));
-                for (Balancer one : balancers) {
-                    if (one.isRunning() && !one.served.contains(BLOG.id())) {
-                        gaps.add(one.host.name + " at " + minute + ":" + second);
+                for (Balancer balancer : balancers) {
+                    if (balancer.isRunning() && !balancer.served.contains(BLOG.id())) {
+                        gaps.add(balancer.host.name + " at " + minute + ":" + second);
                     }
                 }
             }
@@ -295,12 +295,12 @@ class LeaseHistoryTest {
         balancers.get(0).announce(BLOG, Duration.ofSeconds(30));
 
         pass(Duration.ofSeconds(29));
-        assertThat(balancers).allSatisfy(one -> assertThat(one.served).containsExactly(BLOG.id()));
+        assertThat(balancers).allSatisfy(balancer -> assertThat(balancer.served).containsExactly(BLOG.id()));
 
         pass(Duration.ofMillis(1_300));
-        assertThat(balancers).allSatisfy(one -> assertThat(one.served).isEmpty());
+        assertThat(balancers).allSatisfy(balancer -> assertThat(balancer.served).isEmpty());
         pass(Duration.ofMinutes(1));
-        assertThat(balancers).allSatisfy(one -> assertThat(one.ends).isOne());
+        assertThat(balancers).allSatisfy(balancer -> assertThat(balancer.ends).isOne());
     }
 
     @Test
@@ -313,7 +313,7 @@ class LeaseHistoryTest {
         balancers.get(0).end(BLOG.id());
         pass(Duration.ofSeconds(32));
 
-        assertThat(balancers).allSatisfy(one -> assertThat(one.served).isEmpty());
+        assertThat(balancers).allSatisfy(balancer -> assertThat(balancer.served).isEmpty());
         assertThat(balancers.get(1).isRunning()).isTrue();
     }
 }

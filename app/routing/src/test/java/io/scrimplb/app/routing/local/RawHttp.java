@@ -77,7 +77,7 @@ public final class RawHttp implements AutoCloseable {
         Map<String, String> headers = new HashMap<>();
         for (String line = line(); !line.isEmpty(); line = line()) {
             String[] parts = line.split(":", 2);
-            headers.merge(parts[0].toLowerCase(Locale.ROOT), parts[1].strip(), (one, other) -> one + "|" + other);
+            headers.merge(parts[0].toLowerCase(Locale.ROOT), parts[1].strip(), (first, other) -> first + "|" + other);
         }
         return new Reply(status, headers, "");
     }

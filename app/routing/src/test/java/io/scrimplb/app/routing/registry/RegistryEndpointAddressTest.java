@@ -241,8 +241,8 @@ class RegistryEndpointAddressTest {
 
     private String address(String upstream) {
         return cluster.registry.spec().upstreams().stream()
-                .filter(one -> one.name().equals(upstream))
-                .flatMap(one -> one.endpoints().stream())
+                .filter(spec -> spec.name().equals(upstream))
+                .flatMap(spec -> spec.endpoints().stream())
                 .map(endpoint -> endpoint.address().getAddress().getHostAddress())
                 .findFirst()
                 .orElse("none");

@@ -58,7 +58,8 @@ final class RegistryEndpointsTest {
                         .at(80, NamedEndpoint.of("web", "10.0.0.7")));
 
         assertThat(endpoints())
-                .extracting(one -> AddressText.of(one.address()) + " " + one.name() + " " + one.version())
+                .extracting(endpoint ->
+                        AddressText.of(endpoint.address()) + " " + endpoint.name() + " " + endpoint.version())
                 .containsExactly("10.0.0.2:3000 3000 1.0.0", "10.0.0.7:80 web 1.0.1");
         assertThat(cluster.upstreamAt("new.test").name()).isEqualTo("blog");
         assertThat(cluster.registry.status().applications().get(0).endpoints())
@@ -118,7 +119,7 @@ final class RegistryEndpointsTest {
 
         cluster.backendAt("neighbour", "172.17.0.3", container).backendAt("host", "127.0.0.1", container);
         assertThat(endpoints())
-                .extracting(one -> one.member().replaceFirst("-.*", ""))
+                .extracting(endpoint -> endpoint.member().replaceFirst("-.*", ""))
                 .containsExactly("host", "neighbour");
     }
 }

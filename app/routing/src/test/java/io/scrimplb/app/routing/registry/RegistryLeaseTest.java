@@ -120,7 +120,7 @@ class RegistryLeaseTest {
 
     private Optional<HealthCheckSpec> check(String name) {
         UpstreamSpec upstream = cluster.registry.spec().upstreams().stream()
-                .filter(one -> one.name().equals(name))
+                .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow();
         return upstream.health().check();

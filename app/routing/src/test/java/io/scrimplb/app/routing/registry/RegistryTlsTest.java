@@ -100,13 +100,13 @@ class RegistryTlsTest {
 
     private List<String> passthroughs() {
         return cluster.registry.spec().tls().passthroughs().stream()
-                .map(one -> one.listener() + " " + one.host() + " " + one.upstream())
+                .map(passthrough -> passthrough.listener() + " " + passthrough.host() + " " + passthrough.upstream())
                 .toList();
     }
 
     private UpstreamSpec upstream(String name) {
         return cluster.registry.spec().upstreams().stream()
-                .filter(one -> one.name().equals(name))
+                .filter(upstream -> upstream.name().equals(name))
                 .findFirst()
                 .orElseThrow();
     }
@@ -234,7 +234,7 @@ class RegistryTlsTest {
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
         assertThat(cluster.problems()).singleElement().asString().contains("No certificate can be used yet");
         assertThat(cluster.registry.status().problems())
-                .map(one -> one.state() + ": " + one.summary())
+                .map(problem -> problem.state() + ": " + problem.summary())
                 .containsExactly("self-signed: There is no certificate for HTTPS yet");
 
         encrypted();

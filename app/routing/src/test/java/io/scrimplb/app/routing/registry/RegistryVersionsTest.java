@@ -197,11 +197,11 @@ class RegistryVersionsTest {
         startBoth();
         ApplicationStatus status = cluster.registry.status().applications().get(0);
         List<UpstreamCondition.OfEndpoint> endpoints = status.endpoints().stream()
-                .map(one -> new UpstreamCondition.OfEndpoint(
-                        one.member(),
-                        one.address(),
+                .map(endpoint -> new UpstreamCondition.OfEndpoint(
+                        endpoint.member(),
+                        endpoint.address(),
                         0,
-                        one.version().equals("2.4.2") ? Map.of(EndpointFact.EJECTED, Instant.EPOCH) : Map.of(),
+                        endpoint.version().equals("2.4.2") ? Map.of(EndpointFact.EJECTED, Instant.EPOCH) : Map.of(),
                         false))
                 .toList();
 

@@ -356,7 +356,7 @@ public final class TestCluster {
                         && route.listener().equals("" + DEFAULT_PORT)
                         && route.pathPrefixes().contains("/"))
                 .flatMap(route -> registry.spec().upstreams().stream()
-                        .filter(one -> one.name().equals(route.upstream())))
+                        .filter(upstream -> upstream.name().equals(route.upstream())))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("nobody serves " + host));
     }

@@ -115,7 +115,9 @@ class RolloutSimulationTest {
             String version = any();
             switch (random.nextInt(7)) {
                 case 0, 1 -> running.add(version);
-                case 2 -> running.removeIf(one -> one.equals(version) && !(undisturbed && one.equals(first)));
+                case 2 ->
+                    running.removeIf(
+                            candidate -> candidate.equals(version) && !(undisturbed && candidate.equals(first)));
                 case 3 -> {
                     if (!unseen.get(at).remove(version)) {
                         unseen.get(at).add(version);
@@ -145,8 +147,9 @@ class RolloutSimulationTest {
             for (int i = 0; i < BALANCERS; i++) {
                 SimulatedBalancer balancer = balancers.get(i);
                 Set<String> hidden = unseen.get(i);
-                balancer.sees(
-                        running.stream().filter(one -> !hidden.contains(one)).toArray(String[]::new));
+                balancer.sees(running.stream()
+                        .filter(candidate -> !hidden.contains(candidate))
+                        .toArray(String[]::new));
                 balancer.pass(Duration.ofSeconds(1));
                 List<RolloutMessage> messages = new ArrayList<>(balancer.rollouts.takeUpdates());
                 if (second % 5 == 0 && balancer.rollouts.isActive()) {

@@ -596,9 +596,9 @@ class RolloutsTest {
     }
 
     private static void startCanary(SimulatedBalancer... balancers) {
-        for (SimulatedBalancer one : balancers) {
-            one.settings = SimulatedBalancer.automatic();
-            one.sees("1.0.1").sees("1.0.1", "1.0.2");
+        for (SimulatedBalancer balancer : balancers) {
+            balancer.settings = SimulatedBalancer.automatic();
+            balancer.sees("1.0.1").sees("1.0.1", "1.0.2");
         }
     }
 }

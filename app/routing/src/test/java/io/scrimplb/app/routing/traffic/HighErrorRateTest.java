@@ -38,7 +38,8 @@ final class HighErrorRateTest {
 
         assertThat(judge(4, Map.of()))
                 .get()
-                .matches(one -> one.endpoint().equals("b:80") && one.is(RoutingProblem.ERRORS_FROM_ENDPOINT));
+                .matches(problem ->
+                        problem.endpoint().equals("b:80") && problem.is(RoutingProblem.ERRORS_FROM_ENDPOINT));
     }
 
     @Test
@@ -64,7 +65,7 @@ final class HighErrorRateTest {
 
         assertThat(judge(5, Map.of(ErrorCause.UNAUTHORIZED, 5.0)))
                 .get()
-                .matches(one -> one.endpoint().isEmpty() && one.is(RoutingProblem.ERRORS_FROM_APPLICATION));
+                .matches(problem -> problem.endpoint().isEmpty() && problem.is(RoutingProblem.ERRORS_FROM_APPLICATION));
         assertThat(judge(5, Map.of(ErrorCause.CONNECT_FAILED, 5.0))
                         .orElseThrow()
                         .message())

@@ -47,13 +47,13 @@ final class TunnelAddressesTest {
 
     @Test
     void twinsInTwoHomesGetTwoAddressesAndKeepThem() {
-        Optional<InetAddress> one = join("one", "pi", SHOP);
+        Optional<InetAddress> first = join("one", "pi", SHOP);
         Optional<InetAddress> other = join("other", "pi", SHOP);
         present.remove("one");
 
-        assertThat(other).isPresent().isNotEqualTo(one);
+        assertThat(other).isPresent().isNotEqualTo(first);
         assertThat(join("other", "pi", SHOP)).isEqualTo(other);
-        assertThat(join("one", "pi", SHOP)).isEqualTo(one);
+        assertThat(join("one", "pi", SHOP)).isEqualTo(first);
     }
 
     @Test

@@ -242,7 +242,7 @@ final class TunnelledBackendsTest {
         tunnels.announced(pi, new Announcement(2, HOME, List.of(second), false, TunnelMode.ON), BEHIND_NAT);
 
         assertThat(both)
-                .extracting(one -> ip(Objects.requireNonNull(one.host())))
+                .extracting(application -> ip(Objects.requireNonNull(application.host())))
                 .doesNotHaveDuplicates()
                 .allMatch(host -> last().facts().address().equals(Optional.of(TunnelAddress.backendOf(host))));
         assertThat(last().announcement().applications()).containsExactly(both.get(1));
@@ -275,8 +275,9 @@ final class TunnelledBackendsTest {
 
         assertThat(last().announcement().applications())
                 .hasSize(2)
-                .allMatch(one ->
-                        direct ? host.equals(one.host()) : TunnelAddress.is(ip(Objects.requireNonNull(one.host()))));
+                .allMatch(application -> direct
+                        ? host.equals(application.host())
+                        : TunnelAddress.is(ip(Objects.requireNonNull(application.host()))));
     }
 
     @ParameterizedTest

@@ -59,7 +59,9 @@ public final class ApplicationChecks {
             applications.stream()
                     .flatMap(
                             values -> ApplicationDirectory.Located.of(values, AllowedDirs.ANY, Origin.UNKNOWN).stream())
-                    .forEach(one -> one.joinTo(byName).ifPresent(why -> problems.add(one.origin(), one.path(), why)));
+                    .forEach(application -> application
+                            .joinTo(byName)
+                            .ifPresent(why -> problems.add(application.origin(), application.path(), why)));
         }
     }
 

@@ -166,8 +166,8 @@ public final class ApplicationDirectory {
         /** Returns one entry for each endpoint of the application. */
         static List<Located> of(Values values, AllowedDirs allowed, Origin source) {
             return ApplicationSchema.toConfigs(values, allowed).stream()
-                    .map(one -> new Located(
-                            one.withOrigin(source),
+                    .map(candidate -> new Located(
+                            candidate.withOrigin(source),
                             values.origin(ApplicationSchema.NAME),
                             values.path(ApplicationSchema.NAME)))
                     .toList();
@@ -227,11 +227,12 @@ public final class ApplicationDirectory {
         for (Path path : list().files().values()) {
             FileReading reading = read(path);
             if (reading.applications().stream()
-                    .anyMatch(one -> one.application().name().equals(name))) {
+                    .anyMatch(located -> located.application().name().equals(name))) {
                 return Optional.of(new ApplicationFile(this, reading));
             }
             boolean meant = defaultName(path).equals(Optional.of(name))
-                    || reading.closed().stream().anyMatch(one -> one.name().equals(name));
+                    || reading.closed().stream()
+                            .anyMatch(application -> application.name().equals(name));
             if (invalid.isEmpty()
                     && meant
                     && reading.applications().isEmpty()
@@ -421,7 +422,7 @@ public final class ApplicationDirectory {
                 outdated.put(
                         reading.file().toString(),
                         reading.applications().stream()
-                                .map(one -> one.application().name())
+                                .map(located -> located.application().name())
                                 .distinct()
                                 .toList());
             }

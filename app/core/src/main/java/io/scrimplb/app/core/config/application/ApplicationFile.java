@@ -72,7 +72,9 @@ public final class ApplicationFile {
 
     /** Returns the endpoints of the named application. */
     public List<Application> endpoints(String name) {
-        return applications().stream().filter(one -> one.name().equals(name)).toList();
+        return applications().stream()
+                .filter(application -> application.name().equals(name))
+                .toList();
     }
 
     /** Returns the errors that make the file or one of its applications unusable. */

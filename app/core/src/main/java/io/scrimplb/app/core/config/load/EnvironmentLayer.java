@@ -175,11 +175,11 @@ final class EnvironmentLayer {
         boolean list = target.type() instanceof ListType<?>;
         boolean object = target.type() instanceof ObjectType
                 || target.type() instanceof MapType<?>
-                || (target.type() instanceof ListType<?> of && of.element() instanceof ObjectType);
+                || (target.type() instanceof ListType<?> listType && listType.element() instanceof ObjectType);
         boolean json =
                 value.stripLeading().startsWith("[") || value.stripLeading().startsWith("{");
-        boolean shorthand =
-                target.type() instanceof ObjectType of && of.shorthand().isPresent();
+        boolean shorthand = target.type() instanceof ObjectType objectType
+                && objectType.shorthand().isPresent();
         if (object && !json && !shorthand) {
             problems.add(origin, target.joined(), "write the value as JSON, or set a variable for each key");
             return Optional.empty();
@@ -187,7 +187,7 @@ final class EnvironmentLayer {
         if (json && (object || list)) {
             return DocumentParser.unlimited(origin.toString(), problems).parse(value, false);
         }
-        boolean split = target.type() instanceof ListType<?> of && EverydaySchema.isCommaSeparated(of);
+        boolean split = target.type() instanceof ListType<?> listType && EverydaySchema.isCommaSeparated(listType);
         return Optional.of(split ? Sequence.ofCommaSeparated(value, origin) : Scalar.of(origin, value));
     }
 

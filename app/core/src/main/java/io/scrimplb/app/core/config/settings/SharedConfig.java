@@ -105,7 +105,7 @@ public record SharedConfig(
      */
     public Set<String> withHealthCheck() {
         return applications.entrySet().stream()
-                .filter(one -> one.getValue().settings().layer().values().containsKey(SettingsSchema.HEALTH.name()))
+                .filter(entry -> entry.getValue().settings().layer().values().containsKey(SettingsSchema.HEALTH.name()))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }

@@ -85,9 +85,9 @@ public record HandoverState(
             Map<ListenAddress, Integer> counts, List<Integer> descriptors) {
         Map<ListenAddress, List<Integer>> sockets = new LinkedHashMap<>();
         int next = 0;
-        for (Map.Entry<ListenAddress, Integer> one : counts.entrySet()) {
-            sockets.put(one.getKey(), List.copyOf(descriptors.subList(next, next + one.getValue())));
-            next += one.getValue();
+        for (Map.Entry<ListenAddress, Integer> entry : counts.entrySet()) {
+            sockets.put(entry.getKey(), List.copyOf(descriptors.subList(next, next + entry.getValue())));
+            next += entry.getValue();
         }
         return sockets;
     }

@@ -97,8 +97,8 @@ public final class ClassDataArchive {
             Files.move(created, file, ATOMIC_MOVE, REPLACE_EXISTING);
         } finally {
             try (DirectoryStream<Path> left = Files.newDirectoryStream(work)) {
-                for (Path each : left) {
-                    Files.deleteIfExists(each);
+                for (Path leftover : left) {
+                    Files.deleteIfExists(leftover);
                 }
             }
             Files.deleteIfExists(work);
@@ -107,9 +107,9 @@ public final class ClassDataArchive {
 
     private void removeOthers() throws IOException {
         try (DirectoryStream<Path> old = Files.newDirectoryStream(directory, PREFIX + "*" + SUFFIX)) {
-            for (Path each : old) {
+            for (Path oldArchive : old) {
                 // Deleting an old archive is safe even while another process has it mapped.
-                Files.deleteIfExists(each);
+                Files.deleteIfExists(oldArchive);
             }
         }
     }

@@ -208,7 +208,7 @@ public final class Restoration {
         } catch (IOException noSuchGroup) {
             // The original group could not be set, so remove the group permissions. They would otherwise apply to the
             // wrong group.
-            permissions.removeIf(one -> one.name().startsWith("GROUP"));
+            permissions.removeIf(permission -> permission.name().startsWith("GROUP"));
         }
         view.setPermissions(permissions);
         try {

@@ -251,8 +251,8 @@ public final class StateDirectory {
     }
 
     /** Returns the file attributes for the given permissions, or none on a file system without POSIX permissions. */
-    private static FileAttribute<?>[] permissions(Path of, String text) {
-        return isPosix(of)
+    private static FileAttribute<?>[] permissions(Path path, String text) {
+        return isPosix(path)
                 ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(text))}
                 : new FileAttribute<?>[0];
     }

@@ -325,15 +325,16 @@ public final class AccessControl implements Feature, ApiTokens {
             var unused = secret();
             List<MemberListing> members = directory.members();
             String id = directory.idOf(name, members);
-            List<MemberListing> users =
-                    members.stream().filter(one -> one.credential().equals(id)).toList();
+            List<MemberListing> users = members.stream()
+                    .filter(listing -> listing.credential().equals(id))
+                    .toList();
             if (id.equals(identity.machineId())) {
                 throw new RefusedException(
                         name + " is this load balancer, or a backend on the same machine; revoke it from another"
                                 + " load balancer");
             }
             Set<InetAddress> hosts = users.stream()
-                    .flatMap(one -> one.present().stream())
+                    .flatMap(listing -> listing.present().stream())
                     .map(member -> member.address().getAddress())
                     .collect(Collectors.toSet());
             String what = users.isEmpty()
@@ -345,11 +346,11 @@ public final class AccessControl implements Feature, ApiTokens {
             boolean rotates = users.stream().anyMatch(MemberListing::holdsSecret);
             log.info("revoking {}", what);
             users.stream()
-                    .filter(one -> one.role().equals(IssuedCredential.LOAD_BALANCER))
-                    .forEach(one -> forget(
-                            one.present()
+                    .filter(listing -> listing.role().equals(IssuedCredential.LOAD_BALANCER))
+                    .forEach(listing -> forget(
+                            listing.present()
                                     .map(member -> AddressText.of(member.address()))
-                                    .orElse(one.name()),
+                                    .orElse(listing.name()),
                             FORGET_SECONDS));
             return (rotates ? rotateWithout(Set.of(id), hosts) : store.write(new Change(List.of(), Set.of(id))))
                     .thenApply(replication -> new Stored<>(new Revoked(what, rotates), replication));
@@ -387,11 +388,12 @@ public final class AccessControl implements Feature, ApiTokens {
         var unused = secret();
         Optional<Instant> end = Optional.of(store.now().plus(FETCH_TIME));
         List<IssuedCredential> processes = directory.members().stream()
-                .filter(one -> one.holdsSecret() && one.role().equals(IssuedCredential.BACKEND))
-                .filter(one -> one.present()
+                .filter(listing -> listing.holdsSecret() && listing.role().equals(IssuedCredential.BACKEND))
+                .filter(listing -> listing.present()
                         .filter(member -> !hosts.contains(member.address().getAddress()))
                         .isPresent())
-                .map(one -> line(one.credential(), Kind.PROCESS, one.name(), one.role(), one.claims(), end))
+                .map(listing ->
+                        line(listing.credential(), Kind.PROCESS, listing.name(), listing.role(), listing.claims(), end))
                 .toList();
         CompletableFuture<Replication> stored = store.write(new Change(processes, revoked));
         identity.rotate();

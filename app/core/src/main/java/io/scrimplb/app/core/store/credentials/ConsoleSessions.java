@@ -142,13 +142,16 @@ public final class ConsoleSessions {
         boolean link = user.rule().isEmpty();
         Instant forgotten = store.now().minus(CredentialTable.KEEP_SESSIONS);
         List<IssuedCredential> alike = table.all().stream()
-                .filter(one -> one.isOfConsole() && one.rule().isEmpty() == link && !one.isExpired(forgotten))
-                .filter(one -> link || one.role().equals(role(user).role()))
+                .filter(credential -> credential.isOfConsole()
+                        && credential.rule().isEmpty() == link
+                        && !credential.isExpired(forgotten))
+                .filter(credential ->
+                        link || credential.role().equals(role(user).role()))
                 .toList();
         if (alike.size() >= MAX_LINES
                 || (!link
                         && alike.stream()
-                                        .filter(one -> one.name().equals(user.name()))
+                                        .filter(credential -> credential.name().equals(user.name()))
                                         .count()
                                 >= MAX_LINES_OF_USER)) {
             throw new RefusedException("there have been too many logins; wait until some sessions have expired, or use "

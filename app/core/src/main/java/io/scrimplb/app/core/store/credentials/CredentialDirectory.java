@@ -74,13 +74,13 @@ public final class CredentialDirectory {
     }
 
     /** Returns whether a credential is an active console session or a still usable login ticket. */
-    boolean isLive(IssuedCredential one) {
-        return (one.kind() == Kind.SESSION
-                        || (one.kind() == Kind.TICKET
-                                && table.machinesOf(one.id()).isEmpty()))
-                && !one.isExpired(store.now())
-                && isValid(new CredentialRef(one.id(), one.authority()))
-                && sessionTime(one.rule()).isPresent();
+    boolean isLive(IssuedCredential credential) {
+        return (credential.kind() == Kind.SESSION
+                        || (credential.kind() == Kind.TICKET
+                                && table.machinesOf(credential.id()).isEmpty()))
+                && !credential.isExpired(store.now())
+                && isValid(new CredentialRef(credential.id(), credential.authority()))
+                && sessionTime(credential.rule()).isPresent();
     }
 
     static boolean isOf(List<ClusterSecret> secrets, String authority) {
@@ -88,7 +88,8 @@ public final class CredentialDirectory {
     }
 
     private Stream<IssuedCredential> valid() {
-        return table.all().stream().filter(one -> isValid(new CredentialRef(one.credential(), one.authority())));
+        return table.all().stream()
+                .filter(credential -> isValid(new CredentialRef(credential.credential(), credential.authority())));
     }
 
     /**
@@ -97,13 +98,15 @@ public final class CredentialDirectory {
      */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
-        return valid().filter(one -> switch (one.kind()) {
+        return valid().filter(credential -> switch (credential.kind()) {
                     case INVITATION ->
-                        !one.isExpired(now) && table.machinesOf(one.id()).isEmpty();
+                        !credential.isExpired(now)
+                                && table.machinesOf(credential.id()).isEmpty();
                     case JOIN_TOKEN ->
-                        !one.isExpired(now) || !table.machinesOf(one.id()).isEmpty();
-                    case API_TOKEN -> !one.isExpired(now);
-                    case TICKET, SESSION -> isLive(one);
+                        !credential.isExpired(now)
+                                || !table.machinesOf(credential.id()).isEmpty();
+                    case API_TOKEN -> !credential.isExpired(now);
+                    case TICKET, SESSION -> isLive(credential);
                     default -> false;
                 })
                 .toList();
@@ -140,14 +143,15 @@ public final class CredentialDirectory {
         Instant now = store.now();
         List<MemberListing> present = List.copyOf(all);
         table.all().stream()
-                .filter(one ->
-                        one.isMachine() && one.counts(identity.secrets(), now) && !table.isRevoked(one.credential()))
-                .map(one -> new MemberListing(
-                        one.name(),
-                        one.role(),
-                        one.credential(),
-                        joinedBy(one.credential(), one.claims()),
-                        one.claims(),
+                .filter(credential -> credential.isMachine()
+                        && credential.counts(identity.secrets(), now)
+                        && !table.isRevoked(credential.credential()))
+                .map(credential -> new MemberListing(
+                        credential.name(),
+                        credential.role(),
+                        credential.credential(),
+                        joinedBy(credential.credential(), credential.claims()),
+                        credential.claims(),
                         Optional.empty(),
                         false))
                 .filter(away -> present.stream()
@@ -165,7 +169,8 @@ public final class CredentialDirectory {
         // Show the name recorded at enrollment instead of the name that the machine reports now, which it could change
         // at will.
         String name = table.find(credential.id())
-                .filter(one -> one.kind() == Kind.MACHINE && !one.parent().isEmpty())
+                .filter(issued ->
+                        issued.kind() == Kind.MACHINE && !issued.parent().isEmpty())
                 .map(IssuedCredential::name)
                 .orElse(Enrollment.printable(member.name()));
         return new MemberListing(
@@ -179,11 +184,11 @@ public final class CredentialDirectory {
     }
 
     private String joinedBy(String credential, Claims claims) {
-        Optional<IssuedCredential> machine = table.find(credential).filter(one -> one.kind() == Kind.MACHINE);
+        Optional<IssuedCredential> machine = table.find(credential).filter(issued -> issued.kind() == Kind.MACHINE);
         if (claims.unlimited()) {
-            return machine.filter(one -> !one.parent().isEmpty()).isPresent() ? "invitation" : "secret";
+            return machine.filter(issued -> !issued.parent().isEmpty()).isPresent() ? "invitation" : "secret";
         }
-        return machine.map(one -> one.role().equals(IssuedCredential.BACKEND) ? "invitation" : "its lb")
+        return machine.map(issued -> issued.role().equals(IssuedCredential.BACKEND) ? "invitation" : "its lb")
                 .orElse("token");
     }
 
@@ -202,17 +207,18 @@ public final class CredentialDirectory {
         Map<String, String> byName = new TreeMap<>();
         Map<String, String> byChosenName = new TreeMap<>();
         Predicate<String> isId = id -> name.length() >= SHORT_ID && id.startsWith(name);
-        for (IssuedCredential one : tokens()) {
-            if (isId.test(one.id()) || one.name().equals(name)) {
-                (isId.test(one.id()) ? byId : byName)
-                        .put(one.id(), one.kind() == Kind.INVITATION ? "invitation" : "token");
+        for (IssuedCredential issued : tokens()) {
+            if (isId.test(issued.id()) || issued.name().equals(name)) {
+                (isId.test(issued.id()) ? byId : byName)
+                        .put(issued.id(), issued.kind() == Kind.INVITATION ? "invitation" : "token");
             }
         }
-        for (MemberListing one : members) {
-            if (isId.test(one.credential()) || one.isCalled(name)) {
-                (isId.test(one.credential()) ? byId : one.joinedBy().equals("token") ? byChosenName : byName)
+        for (MemberListing listing : members) {
+            if (isId.test(listing.credential()) || listing.isCalled(name)) {
+                (isId.test(listing.credential()) ? byId : listing.joinedBy().equals("token") ? byChosenName : byName)
                         .putIfAbsent(
-                                one.credential(), one.role() + (one.present().isPresent() ? "" : ", away"));
+                                listing.credential(),
+                                listing.role() + (listing.present().isPresent() ? "" : ", away"));
             }
         }
         Map<String, String> found = Stream.of(byId, byName, byChosenName)
@@ -224,15 +230,16 @@ public final class CredentialDirectory {
             throw new RefusedException(found.size() + " machines, invitations or tokens are named " + name
                     + "; revoke one by its id: "
                     + found.entrySet().stream()
-                            .map(one -> one.getKey().substring(0, SHORT_ID) + " (" + one.getValue() + ")")
+                            .map(entry -> entry.getKey().substring(0, SHORT_ID) + " (" + entry.getValue() + ")")
                             .collect(Collectors.joining(", ")));
         }
         String id = found.keySet().iterator().next();
         if (byId.isEmpty()
                 && byName.isEmpty()
                 && members.stream()
-                        .anyMatch(one ->
-                                one.credential().equals(id) && one.present().isPresent() && !one.isCalled(name))) {
+                        .anyMatch(listing -> listing.credential().equals(id)
+                                && listing.present().isPresent()
+                                && !listing.isCalled(name))) {
             throw new RefusedException(
                     name + " joined with a token that other members also use, and could use that token to rejoin; run"
                             + " 'scrimp revoke " + id.substring(0, SHORT_ID)

@@ -67,14 +67,14 @@ public final class CredentialProblems implements Feature {
                 .map(CredentialProblems::lockedOut)
                 .toList());
         context.addProblems(() -> away.get().stream()
-                .filter(one -> one.since().plus(AWAY_AFTER).isBefore(clock.instant()))
+                .filter(problem -> problem.since().plus(AWAY_AFTER).isBefore(clock.instant()))
                 .toList());
         context.addProblems(ending);
     }
 
     /** Returns the names of the invited machines that are absent but not revoked. */
     public Set<String> absent() {
-        return away.get().stream().map(one -> one.subject().name()).collect(Collectors.toSet());
+        return away.get().stream().map(problem -> problem.subject().name()).collect(Collectors.toSet());
     }
 
     /**
@@ -102,9 +102,9 @@ public final class CredentialProblems implements Feature {
      */
     static List<Problem> away(List<MemberListing> members, Instant now) {
         return members.stream()
-                .filter(one -> one.present().isEmpty()
-                        && one.role().equals(IssuedCredential.BACKEND)
-                        && one.joinedBy().equals("invitation"))
+                .filter(listing -> listing.present().isEmpty()
+                        && listing.role().equals(IssuedCredential.BACKEND)
+                        && listing.joinedBy().equals("invitation"))
                 .map(member -> CoreProblem.BACKEND_GONE
                         .about(member.name(), arg("member", member.name()))
                         .withSince(now))

@@ -54,8 +54,8 @@ final class CredentialTable {
             @JsonProperty(required = true) List<IssuedCredential> issued,
             @JsonProperty(required = true) Set<String> revoked) {
 
-        static Change of(IssuedCredential one) {
-            return new Change(List.of(one), Set.of());
+        static Change of(IssuedCredential credential) {
+            return new Change(List.of(credential), Set.of());
         }
 
         List<Entry> entries() {
@@ -207,7 +207,9 @@ final class CredentialTable {
      * Login tickets yield sessions.
      */
     List<IssuedCredential> machinesOf(String id) {
-        return issuedIn(storage.values()).filter(one -> one.parent().equals(id)).toList();
+        return issuedIn(storage.values())
+                .filter(credential -> credential.parent().equals(id))
+                .toList();
     }
 
     /**
@@ -220,7 +222,10 @@ final class CredentialTable {
 
     /** Returns whether the table is full. Tickets and sessions are not counted, because they have their own limits. */
     boolean isFull() {
-        return issuedIn(storage.values()).filter(one -> !one.isOfConsole()).count() >= MAX_ENTRIES;
+        return issuedIn(storage.values())
+                        .filter(credential -> !credential.isOfConsole())
+                        .count()
+                >= MAX_ENTRIES;
     }
 
     boolean isRevoked(String id) {

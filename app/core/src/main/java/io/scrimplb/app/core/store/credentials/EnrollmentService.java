@@ -82,7 +82,7 @@ final class EnrollmentService {
         String id = MachineKey.idOf(applicant.publicKey());
         IssuedCredential shown = table.find(id)
                 .or(() -> applicant.token().map(token -> unlisted(id, token, request)))
-                .filter(one -> one.counts(secrets.get(), store.now()))
+                .filter(issued -> issued.counts(secrets.get(), store.now()))
                 .orElseThrow(() ->
                         new RefusedException("the load balancer has no record of this invitation, token or machine; "
                                 + invite(IssuedCredential.label(request.role()))));
@@ -189,7 +189,7 @@ final class EnrollmentService {
                 && (table.isFull()
                         || table.machinesOf(machine.parent()).size() >= MAX_MACHINES_OF_TOKEN
                         || table.all().stream()
-                                        .filter(one -> one.kind() == Kind.TOKEN_MACHINE)
+                                        .filter(issued -> issued.kind() == Kind.TOKEN_MACHINE)
                                         .count()
                                 >= MAX_TOKEN_MACHINES)) {
             throw new RefusedException("too many machines have recently joined with tokens (one token allows at most "
@@ -214,7 +214,7 @@ final class EnrollmentService {
 
     private Set<String> revokedBalancers() {
         return table.all().stream()
-                .filter(one -> one.role().equals(IssuedCredential.LOAD_BALANCER) && table.isRevoked(one.id()))
+                .filter(issued -> issued.role().equals(IssuedCredential.LOAD_BALANCER) && table.isRevoked(issued.id()))
                 .map(IssuedCredential::id)
                 .collect(Collectors.toSet());
     }
@@ -224,8 +224,8 @@ final class EnrollmentService {
                 + "' on a load balancer for a new invitation";
     }
 
-    private static String noun(IssuedCredential one) {
-        return switch (one.kind()) {
+    private static String noun(IssuedCredential issued) {
+        return switch (issued.kind()) {
             case INVITATION -> "the invitation";
             case JOIN_TOKEN, TOKEN_MACHINE, API_TOKEN, TICKET, SESSION, ENDED_SESSION -> "the token";
             case MACHINE, PROCESS -> "the credential of this machine";

@@ -44,8 +44,8 @@ public record IssuedCredential(
      * session beats its active copy.
      */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
-                    (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
-            .thenComparing(one -> one.kind() == Kind.ENDED_SESSION)
+                    (IssuedCredential issued) -> issued.expires().orElse(Instant.MAX))
+            .thenComparing(issued -> issued.kind() == Kind.ENDED_SESSION)
             .thenComparing(IssuedCredential::created, Comparator.reverseOrder())
             .thenComparing(IssuedCredential::name);
 

@@ -139,12 +139,12 @@ final class LocalTargetSchemaTest {
                 "{'compress':false}",
                 "'address': 'unix:@/s'",
                 "{}");
-        for (Map.Entry<String, String> each : announced.entrySet()) {
-            Application application = read(each.getKey(), directory, List.of(directory))
+        for (Map.Entry<String, String> entry : announced.entrySet()) {
+            Application application = read(entry.getKey(), directory, List.of(directory))
                     .applications()
                     .get(0);
 
-            assertThat(TestSettings.text(application.options().settings())).isEqualTo(json(each.getValue()));
+            assertThat(TestSettings.text(application.options().settings())).isEqualTo(json(entry.getValue()));
         }
     }
 

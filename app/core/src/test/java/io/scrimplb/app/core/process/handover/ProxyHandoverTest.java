@@ -79,9 +79,10 @@ class ProxyHandoverTest {
     }
 
     /** Takes over all sockets of a proxy, which goes on accepting. */
-    private ProxyEngine successor(ProxyEngine of, int loops) throws IOException {
-        HandoverState copy =
-                new HandoverState(of.handover().offer(), of.handover().ticketKeys(), 0, 0).copy(state);
+    private ProxyEngine successor(ProxyEngine predecessor, int loops) throws IOException {
+        HandoverState copy = new HandoverState(
+                        predecessor.handover().offer(), predecessor.handover().ticketKeys(), 0, 0)
+                .copy(state);
         ProxyEngine next = proxy(loops);
         next.handover().inherit(copy.sockets(), copy.ticketKeys());
         return next;

@@ -120,9 +120,9 @@ final class WatchdogTest {
         CountDownLatch writing = new CountDownLatch(1);
         CompletableFuture<Void> taken = new CompletableFuture<>();
         PrintStream stderr = System.err;
-        ExecutorService one = Executors.newSingleThreadExecutor();
+        ExecutorService executor = Executors.newSingleThreadExecutor();
         try {
-            thread = one::execute;
+            thread = executor::execute;
             check(1, SECOND);
             System.setErr(new PrintStream(new OutputStream() {
                 @Override
@@ -131,7 +131,7 @@ final class WatchdogTest {
                     taken.join();
                 }
             }));
-            one.execute(() -> LoggerFactory.getLogger(WatchdogTest.class).warn("nobody reads this"));
+            executor.execute(() -> LoggerFactory.getLogger(WatchdogTest.class).warn("nobody reads this"));
             writing.await();
 
             check(3 * Watchdog.STUCK_CHECKS, SECOND);
@@ -140,7 +140,7 @@ final class WatchdogTest {
         } finally {
             System.setErr(stderr);
             taken.complete(null);
-            one.shutdown();
+            executor.shutdown();
         }
     }
 

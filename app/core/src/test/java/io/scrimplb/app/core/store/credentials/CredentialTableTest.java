@@ -30,7 +30,7 @@ final class CredentialTableTest {
     private static final Instant END = NOW.plus(Duration.ofDays(7));
 
     private Instant now = NOW;
-    private final CredentialTable one = table(Path.of("unused"));
+    private final CredentialTable first = table(Path.of("unused"));
     private final CredentialTable other = table(Path.of("unused"));
 
     private CredentialTable table(Path state) {
@@ -72,28 +72,28 @@ final class CredentialTableTest {
 
     private void meet(Instant time) {
         now = time;
-        Change ofOne = new Change(one.all(), one.revoked());
-        one.storage().merge(new Change(other.all(), other.revoked()).entries());
+        Change ofOne = new Change(first.all(), first.revoked());
+        first.storage().merge(new Change(other.all(), other.revoked()).entries());
         other.storage().merge(ofOne.entries());
-        assertThat(one.all()).isEqualTo(other.all());
+        assertThat(first.all()).isEqualTo(other.all());
     }
 
     @Test
     void ofTwoSessionsOfOneTicketOnlyTheFirstGoesOn() {
-        one.storage().merge(Change.of(session("2", NOW)).entries());
+        first.storage().merge(Change.of(session("2", NOW)).entries());
         other.storage().merge(Change.of(session("1", NOW.plusMillis(1))).entries());
 
         meet(NOW);
 
-        assertThat(one.all()).extracting(IssuedCredential::kind).containsExactly(Kind.SESSION, Kind.ENDED_SESSION);
+        assertThat(first.all()).extracting(IssuedCredential::kind).containsExactly(Kind.SESSION, Kind.ENDED_SESSION);
     }
 
     @Test
     void anEndedSessionDoesNotComeBackAndLeavesNothingBehind() {
-        one.storage().merge(Change.of(session("1", NOW)).entries());
+        first.storage().merge(Change.of(session("1", NOW)).entries());
         meet(NOW);
-        one.storage().merge(Change.of(session("1", NOW).ended()).entries());
-        assertThat(digest(one)).isNotEqualTo(digest(other));
+        first.storage().merge(Change.of(session("1", NOW).ended()).entries());
+        assertThat(digest(first)).isNotEqualTo(digest(other));
 
         meet(NOW);
         assertThat(other.all()).extracting(IssuedCredential::kind).containsExactly(Kind.ENDED_SESSION);

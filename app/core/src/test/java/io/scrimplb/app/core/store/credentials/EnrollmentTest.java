@@ -48,8 +48,8 @@ class EnrollmentTest {
     private final ManualWorker worker = new ManualWorker();
     private final TestClock clock = new TestClock();
     private final List<ClusterSecret> secrets = new ArrayList<>(List.of(ClusterSecret.generate()));
-    private Balancer one;
-    private Balancer two;
+    private Balancer lb1;
+    private Balancer lb2;
 
     private final class Balancer {
         final FeatureContext context = new FeatureContext();
@@ -115,53 +115,53 @@ class EnrollmentTest {
 
     @BeforeEach
     void start() {
-        one = new Balancer("one");
-        two = new Balancer("two");
+        lb1 = new Balancer("one");
+        lb2 = new Balancer("two");
     }
 
     @AfterEach
     void unlock() {
-        one.files.close();
-        two.files.close();
+        lb1.files.close();
+        lb2.files.close();
     }
 
     @Test
     void anInvitationIsGoodForOneMachineAtAnyLoadBalancerAndThatMayAskAgain() {
-        MachineKey invitation = one.issue(Kind.INVITATION, "backend");
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
         MachineKey machine = MachineKey.generate();
 
-        assertThat(two.enroll(invitation, machine)).contains("certificate").doesNotContain("scrimp-secret");
-        assertThat(one.enroll(invitation, machine)).contains("certificate");
-        assertThat(one.enroll(invitation, MachineKey.generate())).contains("was already used by web_1");
+        assertThat(lb2.enroll(invitation, machine)).contains("certificate").doesNotContain("scrimp-secret");
+        assertThat(lb1.enroll(invitation, machine)).contains("certificate");
+        assertThat(lb1.enroll(invitation, MachineKey.generate())).contains("was already used by web_1");
     }
 
     @Test
     void ofTwoMachinesThatUseOneInvitationInAPartitionTheFirstStays() {
-        MachineKey invitation = one.issue(Kind.INVITATION, "backend");
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
         MachineKey first = MachineKey.generate();
         MachineKey second = MachineKey.generate();
         network.partition("one");
-        two.enroll(invitation, first);
+        lb2.enroll(invitation, first);
         clock.advance(Duration.ofSeconds(1));
-        assertThat(one.enroll(invitation, second)).contains("certificate");
+        assertThat(lb1.enroll(invitation, second)).contains("certificate");
 
         network.partition();
         worker.runDue();
 
-        for (Balancer each : List.of(one, two)) {
-            assertThat(each.store.table().revoked()).containsExactly(second.id());
+        for (Balancer balancer : List.of(lb1, lb2)) {
+            assertThat(balancer.store.table().revoked()).containsExactly(second.id());
         }
     }
 
     @Test
     void aLoadBalancerThatStartsHasCaughtUpOnlyWhenItKnowsWhoIsRevoked() {
         MachineKey machine = MachineKey.generate();
-        one.write(new Change(List.of(), Set.of(machine.id())));
+        lb1.write(new Change(List.of(), Set.of(machine.id())));
         network.lose(message -> true);
         Balancer late = new Balancer("late");
         worker.advance(Duration.ofSeconds(1));
         assertThat(late.context.isCaughtUp()).isFalse();
-        assertThat(one.context.isCaughtUp()).isTrue();
+        assertThat(lb1.context.isCaughtUp()).isTrue();
 
         network.lose(message -> false);
         worker.advance(Duration.ofMillis(250));
@@ -185,7 +185,7 @@ class EnrollmentTest {
     private void assertCatchesUpOnlyAfterTheLossOf(Predicate<SimulatedNetwork.Message> lost) {
         MachineKey machine = MachineKey.generate();
         network.lose(lost);
-        one.write(new Change(List.of(), Set.of(machine.id())));
+        lb1.write(new Change(List.of(), Set.of(machine.id())));
         Balancer late = new Balancer("late");
         worker.advance(Duration.ofSeconds(3));
         assertThat(late.context.isCaughtUp()).isFalse();
@@ -212,38 +212,38 @@ class EnrollmentTest {
     @Test
     void aRevocationReachesALoadBalancerThatMissedItAndOutlivesARestart() {
         MachineKey machine = MachineKey.generate();
-        one.enroll(one.issue(Kind.INVITATION, "backend"), machine);
+        lb1.enroll(lb1.issue(Kind.INVITATION, "backend"), machine);
         network.lose(message -> true);
-        one.write(new Change(List.of(), Set.of(machine.id())));
+        lb1.write(new Change(List.of(), Set.of(machine.id())));
         worker.advance(Duration.ofSeconds(3));
-        assertThat(two.store.table().isRevoked(machine.id())).isFalse();
+        assertThat(lb2.store.table().isRevoked(machine.id())).isFalse();
 
         network.lose(message -> false);
         worker.advance(CredentialTable.DEFINITION.timing().interval());
         network.leave("one");
         network.leave("two");
-        two.files.close();
+        lb2.files.close();
 
         assertThat(CredentialTable.DEFINITION
                         .codec()
                         .encoder()
                         .apply(new Change(
-                                        two.store.table().all(),
-                                        two.store.table().revoked())
+                                        lb2.store.table().all(),
+                                        lb2.store.table().revoked())
                                 .entries()))
                 .contains(machine.id());
         var restarted = new CredentialStore(
-                new Peers(), new Roster(new Peers(), two.files, worker, clock), two.files, new ManualWorker(), clock);
+                new Peers(), new Roster(new Peers(), lb2.files, worker, clock), lb2.files, new ManualWorker(), clock);
         assertThatNoException().isThrownBy(() -> restarted.open(new FeatureContext()));
         assertThat(restarted.table().isRevoked(machine.id())).isTrue();
     }
 
     @Test
     void anExpiredInvitationIsRefusedWithBothTimes() {
-        MachineKey invitation = one.issue(Kind.INVITATION, "backend");
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "backend");
         clock.advance(Duration.ofHours(2));
 
-        assertThat(one.enroll(invitation, MachineKey.generate()))
+        assertThat(lb1.enroll(invitation, MachineKey.generate()))
                 .contains(
                         "expired at",
                         "the clock of the load balancer shows "
@@ -252,97 +252,97 @@ class EnrollmentTest {
 
     @Test
     void onlyALoadBalancerGetsTheSecret() {
-        MachineKey forBackend = one.issue(Kind.INVITATION, "backend");
+        MachineKey forBackend = lb1.issue(Kind.INVITATION, "backend");
         MachineKey machine = MachineKey.generate();
 
-        assertThat(one.ask(forBackend, machine, Role.LOAD_BALANCER)).contains("is for 'scrimp backend'");
-        assertThat(one.enroll(forBackend, machine)).contains("certificate");
-        assertThat(one.ask(machine, machine, Role.LOAD_BALANCER))
+        assertThat(lb1.ask(forBackend, machine, Role.LOAD_BALANCER)).contains("is for 'scrimp backend'");
+        assertThat(lb1.enroll(forBackend, machine)).contains("certificate");
+        assertThat(lb1.ask(machine, machine, Role.LOAD_BALANCER))
                 .contains("refused")
                 .doesNotContain("scrimp-secret");
-        assertThat(one.ask(one.issue(Kind.INVITATION, "lb"), MachineKey.generate(), Role.LOAD_BALANCER))
+        assertThat(lb1.ask(lb1.issue(Kind.INVITATION, "lb"), MachineKey.generate(), Role.LOAD_BALANCER))
                 .contains(secrets.get(0).reveal());
     }
 
     @Test
     void aMachineRenewsAfterRotationsButNotAfterTheSecretWasReplacedByHand() {
         MachineKey machine = MachineKey.generate();
-        one.enroll(one.issue(Kind.INVITATION, "backend"), machine);
+        lb1.enroll(lb1.issue(Kind.INVITATION, "backend"), machine);
         clock.advance(Duration.ofDays(400));
         secrets.add(ClusterSecret.generate());
-        assertThat(one.enroll(machine, machine)).contains("certificate");
+        assertThat(lb1.enroll(machine, machine)).contains("certificate");
 
         secrets.remove(0);
-        assertThat(one.enroll(machine, machine)).contains("has no record of");
+        assertThat(lb1.enroll(machine, machine)).contains("has no record of");
     }
 
     @Test
     void nobodyTakesOverTheLineOfAnotherMachineOrGetsAnythingWithAnUnknownKey() {
         MachineKey victim = MachineKey.generate();
-        one.enroll(one.issue(Kind.INVITATION, "backend"), victim);
+        lb1.enroll(lb1.issue(Kind.INVITATION, "backend"), victim);
 
-        assertThat(one.enroll(one.issue(Kind.JOIN_TOKEN, "backend"), victim)).contains("is already in use");
-        assertThat(one.enroll(MachineKey.generate(), victim)).contains("has no record of");
-        assertThat(one.ask(victim, "[")).contains("cannot read the request");
-        assertThat(one.ask(victim, "{\"role\":\"BACKEND\",\"key\":\"AAAA\"}")).contains("cannot read the request");
+        assertThat(lb1.enroll(lb1.issue(Kind.JOIN_TOKEN, "backend"), victim)).contains("is already in use");
+        assertThat(lb1.enroll(MachineKey.generate(), victim)).contains("has no record of");
+        assertThat(lb1.ask(victim, "[")).contains("cannot read the request");
+        assertThat(lb1.ask(victim, "{\"role\":\"BACKEND\",\"key\":\"AAAA\"}")).contains("cannot read the request");
     }
 
     @Test
     void aUsedInvitationAndThePublicKeyOfItsMachineGiveNothing() {
-        MachineKey invitation = one.issue(Kind.INVITATION, "lb");
+        MachineKey invitation = lb1.issue(Kind.INVITATION, "lb");
         MachineKey machine = MachineKey.generate();
-        one.ask(invitation, machine, Role.LOAD_BALANCER);
+        lb1.ask(invitation, machine, Role.LOAD_BALANCER);
 
         for (String proof : List.of("", invitation.proofFor(invitation.id()), machine.proofFor(machine.id()))) {
             ObjectNode request = JsonNodeFactory.instance
                     .objectNode()
                     .put("role", "LOAD_BALANCER")
                     .put("key", machine.publicKey());
-            assertThat(one.ask(invitation, request.put("proof", proof).toString()))
+            assertThat(lb1.ask(invitation, request.put("proof", proof).toString()))
                     .contains("does not prove");
         }
     }
 
     @Test
     void aProcessFetchesOnlyTheNextSecretAndOnlyInTime() {
-        MachineKey process = one.issue(Kind.PROCESS, "backend");
-        assertThat(one.enroll(process, process)).contains("refused");
+        MachineKey process = lb1.issue(Kind.PROCESS, "backend");
+        assertThat(lb1.enroll(process, process)).contains("refused");
 
         secrets.add(ClusterSecret.generate());
-        assertThat(one.enroll(process, process)).contains(secrets.get(1).reveal());
-        MachineKey late = one.issue(Kind.PROCESS, "backend");
+        assertThat(lb1.enroll(process, process)).contains(secrets.get(1).reveal());
+        MachineKey late = lb1.issue(Kind.PROCESS, "backend");
 
         secrets.add(ClusterSecret.generate());
-        assertThat(one.enroll(process, process)).contains("refused");
+        assertThat(lb1.enroll(process, process)).contains("refused");
         clock.advance(Duration.ofHours(1));
-        assertThat(one.enroll(late, late)).contains("refused");
+        assertThat(lb1.enroll(late, late)).contains("refused");
     }
 
     @Test
     void theMachinesOfTokensAreLimitedAndLeaveTheListWhenTheyNoLongerRenew() {
-        MachineKey token = one.issue(Kind.JOIN_TOKEN, "backend");
+        MachineKey token = lb1.issue(Kind.JOIN_TOKEN, "backend");
         fill(token.id(), EnrollmentService.MAX_MACHINES_OF_TOKEN);
-        assertThat(one.enroll(token, MachineKey.generate())).contains("too many machines");
-        assertThat(one.enroll(one.issue(Kind.JOIN_TOKEN, "backend"), MachineKey.generate()))
+        assertThat(lb1.enroll(token, MachineKey.generate())).contains("too many machines");
+        assertThat(lb1.enroll(lb1.issue(Kind.JOIN_TOKEN, "backend"), MachineKey.generate()))
                 .contains("certificate");
 
         fill("0".repeat(32), EnrollmentService.MAX_TOKEN_MACHINES);
-        assertThat(one.enroll(one.issue(Kind.JOIN_TOKEN, "backend"), MachineKey.generate()))
+        assertThat(lb1.enroll(lb1.issue(Kind.JOIN_TOKEN, "backend"), MachineKey.generate()))
                 .contains("too many machines");
         MachineKey invited = MachineKey.generate();
-        assertThat(one.enroll(one.issue(Kind.INVITATION, "backend"), invited)).contains("certificate");
+        assertThat(lb1.enroll(lb1.issue(Kind.INVITATION, "backend"), invited)).contains("certificate");
 
         fill("0".repeat(32), 2 * CredentialTable.MAX_ENTRIES);
-        assertThat(two.store.table().all()).hasSizeLessThanOrEqualTo(2 * CredentialTable.MAX_ENTRIES);
+        assertThat(lb2.store.table().all()).hasSizeLessThanOrEqualTo(2 * CredentialTable.MAX_ENTRIES);
 
         clock.advance(EnrollmentService.TOKEN_MACHINE_LIFE.plus(CredentialTable.KEEP_EXPIRED));
         worker.advance(CredentialTable.DEFINITION.timing().interval());
-        assertThat(two.store.table().all()).extracting(IssuedCredential::id).containsExactly(invited.id());
+        assertThat(lb2.store.table().all()).extracting(IssuedCredential::id).containsExactly(invited.id());
     }
 
     private void fill(String token, int machines) {
         String authority = secrets.get(0).fingerprint();
-        one.write(new Change(
+        lb1.write(new Change(
                 Stream.generate(() -> new IssuedCredential(
                                 UUID.randomUUID().toString().replace("-", ""),
                                 Kind.TOKEN_MACHINE,

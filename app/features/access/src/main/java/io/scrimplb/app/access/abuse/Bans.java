@@ -160,7 +160,7 @@ public final class Bans implements Feature {
             long now = store.nowSeconds();
             long added = networks.stream()
                     .distinct()
-                    .filter(one -> store.find(one, false)
+                    .filter(network -> store.find(network, false)
                             .filter(ban -> ban.holdsAt(now))
                             .isEmpty())
                     .count();
@@ -169,8 +169,8 @@ public final class Bans implements Feature {
                         "nothing was banned, because the limit of " + MAX_BANS
                                 + " bans would be exceeded; lift some bans, or put a large list into the file of a 'deny' filter");
             }
-            List<String> warnings =
-                    warnings(networks.stream().flatMap(one -> warning(one).or(() -> longerBan(one, length)).stream()));
+            List<String> warnings = warnings(networks.stream()
+                    .flatMap(network -> warning(network).or(() -> longerBan(network, length)).stream()));
             if (networks.size() == 1 && isExempt(networks.get(0).range())) {
                 throw new RefusedException(warnings.get(0));
             }
@@ -180,7 +180,7 @@ public final class Bans implements Feature {
                     text(networks),
                     length.map(time -> " for " + time.toSeconds() + " s").orElse(""));
             return store.write(networks.stream()
-                            .map(one -> store.decide(one, false, length, Duration.ZERO))
+                            .map(network -> store.decide(network, false, length, Duration.ZERO))
                             .toList())
                     .thenApply(stored -> new Changed(stored, warnings));
         });
@@ -198,7 +198,8 @@ public final class Bans implements Feature {
         return Stream.concat(
                         config.get().trustedProxies().stream(),
                         loadBalancers.stream()
-                                .map(one -> Network.of(one, Network.BITS).range()))
+                                .map(balancer ->
+                                        Network.of(balancer, Network.BITS).range()))
                 .anyMatch(exempt -> exempt.prefixLength() <= range.prefixLength() && exempt.contains(range.network()));
     }
 
@@ -239,11 +240,11 @@ public final class Bans implements Feature {
             log.info("{} lifted the ban of {}", who, text(networks));
             CompletableFuture<Replication> written = store.write(lifted);
             List<String> warnings = warnings(networks.stream()
-                    .flatMap(one -> before.covering(one, now).isEmpty()
-                            ? Stream.of(one + " is not in the list of bans")
-                            : covering(one).stream()
+                    .flatMap(network -> before.covering(network, now).isEmpty()
+                            ? Stream.of(network + " is not in the list of bans")
+                            : covering(network).stream()
                                     .limit(1)
-                                    .map(ban -> one + " is still banned as part of " + ban.network())));
+                                    .map(ban -> network + " is still banned as part of " + ban.network())));
             return written.thenApply(stored -> new Changed(stored, warnings));
         });
     }

@@ -45,7 +45,8 @@ public final class SharedRateLimits implements Feature {
         this.topic = peers.topic("rate-limits", new Codec<>(SharedRateLimits::encode, SharedRateLimits::decode));
         this.worker = worker;
         this.nanoTime = nanoTime;
-        byte[] key = secret.map(one -> one.deriveKey("rate limits")).orElse(new byte[2 * Long.BYTES]);
+        byte[] key = secret.map(clusterSecret -> clusterSecret.deriveKey("rate limits"))
+                .orElse(new byte[2 * Long.BYTES]);
         rates.share(key, () -> worker.execute(this::plan));
     }
 
@@ -80,7 +81,8 @@ public final class SharedRateLimits implements Feature {
 
     private static String encode(List<Usage> report) {
         ByteBuffer bytes = ByteBuffer.allocate(report.size() * USAGE_BYTES);
-        report.forEach(one -> bytes.putLong(one.limit()).putLong(one.client()).putInt(one.requests()));
+        report.forEach(
+                usage -> bytes.putLong(usage.limit()).putLong(usage.client()).putInt(usage.requests()));
         return Base64.getEncoder().encodeToString(bytes.array());
     }
 

@@ -63,8 +63,9 @@ public final class ConsoleDomain implements AutoCloseable {
      */
     public ProxySpec bind(ProxySpec spec, Optional<LoginConfig> login) {
         List<UpstreamSpec> upstreams = new ArrayList<>(spec.upstreams());
-        upstreams.replaceAll(
-                one -> one.name().equals(RoutingHints.CONSOLE_UPSTREAM) ? one.withOnly(filters(one, login)) : one);
+        upstreams.replaceAll(upstream -> upstream.name().equals(RoutingHints.CONSOLE_UPSTREAM)
+                ? upstream.withOnly(filters(upstream, login))
+                : upstream);
         return spec.withRouting(spec.routes(), upstreams);
     }
 
@@ -123,7 +124,7 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     private static String fingerprint(Optional<LoginConfig> login) {
-        return login.map(one -> one.name() + "/" + String.join(",", one.headers()))
+        return login.map(config -> config.name() + "/" + String.join(",", config.headers()))
                 .orElse("none");
     }
 

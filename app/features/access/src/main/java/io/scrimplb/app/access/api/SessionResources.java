@@ -216,8 +216,9 @@ public final class SessionResources {
         }
         // Read the configuration only once. Otherwise a concurrent reload could make us check the password against one
         // version and take the user's role from another.
-        ConsoleConfig users =
-                config.get().filter(one -> !one.hashes().isEmpty()).orElse(null);
+        ConsoleConfig users = config.get()
+                .filter(configured -> !configured.hashes().isEmpty())
+                .orElse(null);
         if (users == null) {
             return now(unauthorized("the console has no users; log in with the link from 'scrimp console'"));
         }
@@ -271,8 +272,9 @@ public final class SessionResources {
      * overwrite them with the values from the login service.
      */
     private CompletableFuture<Reply> afterLogin(AdminRequest request) {
-        ConsoleConfig console =
-                config.get().filter(one -> one.login().isPresent()).orElse(null);
+        ConsoleConfig console = config.get()
+                .filter(configured -> configured.login().isPresent())
+                .orElse(null);
         if (console == null) {
             return now(Reply.text(404, "no login is configured for the console"));
         }

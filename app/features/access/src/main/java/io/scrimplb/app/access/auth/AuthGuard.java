@@ -42,7 +42,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
                                 config,
                                 logins.apply(config),
                                 logins.apply(config).ownPaths()))
-                        .filter(one -> !one.paths().isEmpty())
+                        .filter(candidate -> !candidate.paths().isEmpty())
                         .toList());
     }
 
@@ -78,9 +78,9 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
             return null;
         }
         String path = ParsedRequest.of(request).head().path().decodedText();
-        for (Answering one : answering) {
-            if (isWithin(path, one.paths())) {
-                return one;
+        for (Answering candidate : answering) {
+            if (isWithin(path, candidate.paths())) {
+                return candidate;
             }
         }
         return null;

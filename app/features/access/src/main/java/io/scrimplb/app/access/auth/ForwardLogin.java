@@ -97,7 +97,8 @@ final class ForwardLogin implements Login {
     @Override
     public List<UpstreamSpec> upstreams(List<UpstreamSpec> applications) {
         applicationMissing = addresses == null
-                && applications.stream().noneMatch(one -> one.name().equals(upstream));
+                && applications.stream()
+                        .noneMatch(application -> application.name().equals(upstream));
         return addresses == null ? List.of() : List.of(addresses.upstream());
     }
 
@@ -140,8 +141,9 @@ final class ForwardLogin implements Login {
         if (answer.cause() != null) {
             return UNAVAILABLE;
         }
-        List<HttpHeader> cookies =
-                answer.headers().stream().filter(one -> one.is(SET_COOKIE)).toList();
+        List<HttpHeader> cookies = answer.headers().stream()
+                .filter(header -> header.is(SET_COOKIE))
+                .toList();
         if (answer.status() < 300) {
             identify(answer.headers(), request);
             passOn(cookies, request);

@@ -265,7 +265,8 @@ public final class PasswordChecks implements AutoCloseable {
     }
 
     private synchronized @Nullable Attempt take(long nowNanos) {
-        queue.remove(one -> nowNanos - one.sinceNanos > MAX_WAIT_NANOS).forEach(late -> decide(late, Verdict.BUSY));
+        queue.remove(attempt -> nowNanos - attempt.sinceNanos > MAX_WAIT_NANOS)
+                .forEach(late -> decide(late, Verdict.BUSY));
         Attempt next = queue.next();
         planned = next != null;
         return next;

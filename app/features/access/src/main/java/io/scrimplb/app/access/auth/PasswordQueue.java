@@ -45,7 +45,7 @@ final class PasswordQueue<T> {
         if (strikes.size() > MAX_CLIENTS) {
             strikes.remove(strikes.keySet().iterator().next());
         }
-        return waiting.stream().filter(one -> one.client == client).count() < MAX_OF_CLIENT;
+        return waiting.stream().filter(entry -> entry.client == client).count() < MAX_OF_CLIENT;
     }
 
     /**
@@ -84,11 +84,11 @@ final class PasswordQueue<T> {
     /** Removes and returns the attempts that match the predicate. */
     List<T> remove(Predicate<T> which) {
         List<T> removed = new ArrayList<>();
-        waiting.removeIf(one -> which.test(one.attempt) && removed.add(one.attempt));
+        waiting.removeIf(entry -> which.test(entry.attempt) && removed.add(entry.attempt));
         return removed;
     }
 
-    private int strikes(Waiting<T> one) {
-        return strikes.getOrDefault(one.client, 0);
+    private int strikes(Waiting<T> entry) {
+        return strikes.getOrDefault(entry.client, 0);
     }
 }

@@ -159,11 +159,11 @@ class BansTest {
     @Test
     void anAcknowledgedBanHoldsEverywhereAndIsOnDisk() throws Exception {
         List<Balancer> all = List.of(start('a'), start('b'), start('c'));
-        assertThat(all).allMatch(one -> one.banned == null);
+        assertThat(all).allMatch(balancer -> balancer.banned == null);
 
         assertThat(all.get(0).ban(CLIENT, HOUR).replication().message()).isEqualTo("saved on 3 of 3");
 
-        assertThat(all).allMatch(one -> one.refuses(CLIENT) && !one.refuses("203.0.113.8"));
+        assertThat(all).allMatch(balancer -> balancer.refuses(CLIENT) && !balancer.refuses("203.0.113.8"));
         fleet.hosts.forEach(SimulatedFleet.Host::kill);
         assertThat(start('c').refuses(CLIENT)).isTrue();
     }
@@ -179,7 +179,7 @@ class BansTest {
 
         pass(PROMISED);
 
-        assertThat(List.of(b, joined)).allMatch(one -> one.refuses(CLIENT));
+        assertThat(List.of(b, joined)).allMatch(balancer -> balancer.refuses(CLIENT));
     }
 
     @Test
@@ -214,7 +214,9 @@ class BansTest {
         pass(PROMISED);
 
         assertThat(List.of(slow, fast))
-                .allMatch(one -> !one.refuses(CLIENT) && !one.refuses("203.0.113.9") && one.refuses("203.0.113.10"));
+                .allMatch(balancer -> !balancer.refuses(CLIENT)
+                        && !balancer.refuses("203.0.113.9")
+                        && balancer.refuses("203.0.113.10"));
     }
 
     @Test
@@ -244,7 +246,7 @@ class BansTest {
         network.partition();
         pass(Duration.ofMinutes(2));
 
-        assertThat(List.of(a, b)).noneMatch(one -> one.refuses(CLIENT));
+        assertThat(List.of(a, b)).noneMatch(balancer -> balancer.refuses(CLIENT));
     }
 
     @Test
@@ -260,7 +262,7 @@ class BansTest {
         network.partition();
         pass(PROMISED);
 
-        assertThat(List.of(a, b)).noneMatch(one -> one.refuses(CLIENT));
+        assertThat(List.of(a, b)).noneMatch(balancer -> balancer.refuses(CLIENT));
     }
 
     @Test

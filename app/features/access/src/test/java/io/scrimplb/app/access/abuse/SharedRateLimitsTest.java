@@ -188,8 +188,8 @@ class SharedRateLimitsTest {
     @Tag(Part.FLOODS)
     void aFloodOfClientsNeitherHidesAGreedyOneNorMakesMessagesLarger() {
         start(new RateLimitSpec(100, SECOND), new RateLimitSpec(1000, SECOND));
-        eachStep = () -> fleet.forEach(
-                one -> random.longs(20).forEach(client -> one.limits.get(1).take(client, now())));
+        eachStep = () -> fleet.forEach(balancer ->
+                random.longs(20).forEach(client -> balancer.limits.get(1).take(client, now())));
         send(2, 300, 300, 300);
         sent.clear();
 
@@ -220,14 +220,14 @@ class SharedRateLimitsTest {
     @Test
     void nothingIsPlannedWithoutALimitOrWithoutAnotherLoadBalancer() {
         ManualWorker worker = new ManualWorker();
-        Balancer one = new Balancer("a", worker, new RateLimitSpec(1, SECOND));
+        Balancer balancer = new Balancer("a", worker, new RateLimitSpec(1, SECOND));
         assertThat(worker.isIdleAfter(SECOND)).isTrue();
 
         network.join("b", new Peers());
         assertThat(worker.isIdleAfter(SECOND)).isFalse();
-        one.rates.use(List.of());
+        balancer.rates.use(List.of());
         assertThat(worker.isIdleAfter(SECOND)).isTrue();
-        one.rates.use(one.limits);
+        balancer.rates.use(balancer.limits);
         assertThat(worker.isIdleAfter(SECOND)).isFalse();
         network.leave("b");
         assertThat(worker.isIdleAfter(SECOND)).isTrue();

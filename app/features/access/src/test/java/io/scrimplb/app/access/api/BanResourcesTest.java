@@ -82,7 +82,8 @@ class BanResourcesTest {
 
     private Reply ask(String method, Map<String, List<String>> query, String body) throws IOException {
         Resource resource = resources.stream()
-                .filter(one -> one.method().equals(method) && one.path().equals(BANS))
+                .filter(candidate ->
+                        candidate.method().equals(method) && candidate.path().equals(BANS))
                 .findFirst()
                 .orElseThrow();
         Caller caller = new Caller("test", Access.OPERATE, Claims.UNLIMITED);
@@ -106,7 +107,8 @@ class BanResourcesTest {
     @Test
     void onlyOperatorsChangeBansAndAnnouncersDoNotSeeThem() {
         assertThat(resources)
-                .extracting(one -> one.method() + " " + one.access().role())
+                .extracting(
+                        resource -> resource.method() + " " + resource.access().role())
                 .containsExactly("GET viewer", "POST operator", "POST operator");
     }
 

@@ -214,11 +214,12 @@ final class AuthSite implements AutoCloseable {
                                         upstream.name(),
                                         upstream.policy(),
                                         upstream.endpoints().stream()
-                                                .map(one -> new EndpointSpec(
-                                                        one.member(),
+                                                .map(endpoint -> new EndpointSpec(
+                                                        endpoint.member(),
                                                         new InetSocketAddress(
                                                                 here,
-                                                                one.address().getPort()),
+                                                                endpoint.address()
+                                                                        .getPort()),
                                                         1,
                                                         false))
                                                 .toList())

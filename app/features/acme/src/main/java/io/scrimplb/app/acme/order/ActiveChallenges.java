@@ -136,7 +136,7 @@ final class ActiveChallenges {
                 .forEach(all::add);
         specs.keySet().retainAll(all);
         List<ChallengeSpec> list = new ArrayList<>();
-        all.forEach(challenge -> list.add(specs.computeIfAbsent(challenge, one -> one.spec(clock.instant()))));
+        all.forEach(challenge -> list.add(specs.computeIfAbsent(challenge, key -> key.spec(clock.instant()))));
         return list;
     }
 
@@ -181,13 +181,13 @@ final class ActiveChallenges {
             }
         });
         for (Iterator<Waiting> it = waiting.iterator(); it.hasNext(); ) {
-            Waiting one = it.next();
-            boolean everywhere = isShown(one.challenge())
-                    && members.unconfirmed(one.revision(), clock.instant()).isEmpty();
+            Waiting entry = it.next();
+            boolean everywhere = isShown(entry.challenge())
+                    && members.unconfirmed(entry.revision(), clock.instant()).isEmpty();
             if (everywhere) {
-                one.shown().complete(null);
+                entry.shown().complete(null);
             }
-            if (one.shown().isDone()) {
+            if (entry.shown().isDone()) {
                 it.remove();
             }
         }

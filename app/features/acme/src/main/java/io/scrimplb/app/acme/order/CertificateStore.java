@@ -145,7 +145,7 @@ final class CertificateStore {
      */
     private boolean makeRoom(IssuedCertificate candidate, Set<String> wanted) {
         Optional<IssuedCertificate> first = Stream.concat(certificates.values().stream(), Stream.of(candidate))
-                .filter(one -> !wanted.contains(one.host()))
+                .filter(certificate -> !wanted.contains(certificate.host()))
                 .min(Comparator.comparing(IssuedCertificate::notAfter));
         if (first.isEmpty() || first.get().equals(candidate)) {
             return false;

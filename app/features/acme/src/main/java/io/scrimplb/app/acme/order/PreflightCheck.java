@@ -179,7 +179,7 @@ final class PreflightCheck {
         return !PrivateAddresses.isPrivate(address) && !address.isLinkLocalAddress();
     }
 
-    private static boolean isSameFamily(InetAddress one, InetAddress other) {
-        return one.getAddress().length == other.getAddress().length;
+    private static boolean isSameFamily(InetAddress first, InetAddress other) {
+        return first.getAddress().length == other.getAddress().length;
     }
 }

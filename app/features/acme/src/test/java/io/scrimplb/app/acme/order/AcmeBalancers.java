@@ -200,8 +200,8 @@ final class AcmeBalancers implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        for (Closeable one : closing) {
-            one.close();
+        for (Closeable resource : closing) {
+            resource.close();
         }
         loadBalancers.values().forEach(loadBalancer -> loadBalancer.service.close());
         servers.forEach(server -> server.stop(0));

@@ -82,8 +82,8 @@ class CertificateStoreTest {
         for (IssuedCertificate[] come :
                 new IssuedCertificate[][] {{early, late, equal}, {equal, late, early}, {late, equal, early}}) {
             CertificateStore store = new CertificateStore(new StateDirectory(directory.resolve("x")));
-            for (IssuedCertificate one : come) {
-                store.add(one, Set.of());
+            for (IssuedCertificate certificate : come) {
+                store.add(certificate, Set.of());
             }
             IssuedCertificate expected = IssuedCertificate.BETTER.compare(late, equal) > 0 ? late : equal;
             assertThat(store.certificate("shop.example.com")).contains(expected);

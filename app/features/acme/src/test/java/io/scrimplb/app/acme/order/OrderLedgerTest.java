@@ -215,20 +215,20 @@ class OrderLedgerTest {
 
     @Test
     void failuresOnTwoSidesOfAPartitionAddUp() {
-        OrderLedger one = new OrderLedger();
+        OrderLedger ledger = new OrderLedger();
         OrderLedger other = new OrderLedger();
         for (int i = 0; i < 3; i++) {
-            one.failed(HOST, OrderFailure.authority("one"), now.plusSeconds(i), 0);
+            ledger.failed(HOST, OrderFailure.authority("one"), now.plusSeconds(i), 0);
             other.failed(HOST, OrderFailure.authority("other"), now.plusSeconds(10 + i), 0);
         }
         now = now.plusSeconds(20);
 
-        one.merge(other.contents(), now);
-        other.merge(one.contents(), now);
+        ledger.merge(other.contents(), now);
+        other.merge(ledger.contents(), now);
 
-        assertThat(one.contents().hosts()).isEqualTo(other.contents().hosts());
-        assertThat(one.host(HOST).reason()).isEqualTo("other");
-        assertThat(one.nextAttempt(HOST, now)).isAfterOrEqualTo(START.plus(Duration.ofHours(1)));
+        assertThat(ledger.contents().hosts()).isEqualTo(other.contents().hosts());
+        assertThat(ledger.host(HOST).reason()).isEqualTo("other");
+        assertThat(ledger.nextAttempt(HOST, now)).isAfterOrEqualTo(START.plus(Duration.ofHours(1)));
     }
 
     @Test

@@ -277,7 +277,7 @@ public final class Announcer implements Feature, MembershipEvents {
                 next.applications().stream().map(Application::identity).toList());
         probe.check(
                 next.applications().stream()
-                        .filter(one -> one.hasPort() && !one.isStopped())
+                        .filter(application -> application.hasPort() && !application.isStopped())
                         .toList(),
                 addresses.areReachedDirectly(next.tunnel()));
         if (!names.equals(logged)) {

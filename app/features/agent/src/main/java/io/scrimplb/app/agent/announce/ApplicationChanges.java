@@ -96,8 +96,9 @@ public final class ApplicationChanges implements MembershipEvents {
             return after.applications().stream()
                     .map(Application::name)
                     .distinct()
-                    .filter(each -> !Application.haveSameContent(after.endpoints(each), before.endpoints(each)))
-                    .map(each -> after.endpoints(each).get(0))
+                    .filter(applicationName -> !Application.haveSameContent(
+                            after.endpoints(applicationName), before.endpoints(applicationName)))
+                    .map(applicationName -> after.endpoints(applicationName).get(0))
                     .toList();
         }
 
@@ -106,9 +107,9 @@ public final class ApplicationChanges implements MembershipEvents {
          */
         List<LocalTarget> newLocalTargets() {
             return after.applications().stream()
-                    .filter(one -> before.endpoints(one.name()).stream()
-                            .noneMatch(old -> old.local().equals(one.local())))
-                    .flatMap(one -> one.local().stream())
+                    .filter(application -> before.endpoints(application.name()).stream()
+                            .noneMatch(old -> old.local().equals(application.local())))
+                    .flatMap(application -> application.local().stream())
                     .toList();
         }
 
@@ -117,9 +118,9 @@ public final class ApplicationChanges implements MembershipEvents {
             return !newLocalTargets().isEmpty()
                     || !listFiles(before).containsAll(listFiles(after))
                     || after.applications().stream()
-                            .anyMatch(one -> unit(one).isPresent()
-                                    && before.endpoints(one.name()).stream()
-                                            .noneMatch(old -> unit(old).equals(unit(one))));
+                            .anyMatch(application -> unit(application).isPresent()
+                                    && before.endpoints(application.name()).stream()
+                                            .noneMatch(old -> unit(old).equals(unit(application))));
         }
 
         private static List<String> listFiles(ApplicationFile file) {

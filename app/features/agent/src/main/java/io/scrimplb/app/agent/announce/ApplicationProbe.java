@@ -93,7 +93,8 @@ final class ApplicationProbe implements AutoCloseable {
     private void search(List<Application> all, List<Application> wanted, boolean follow, boolean first) {
         Map<Application, InetSocketAddress> before = Map.copyOf(places);
         List<Application> open = all.stream()
-                .filter(one -> (wanted.contains(one) || (follow && hasLeft(one))) && !locate(one))
+                .filter(application ->
+                        (wanted.contains(application) || (follow && hasLeft(application))) && !locate(application))
                 .toList();
         if (first || !before.equals(places)) {
             located.accept(Map.copyOf(places));

@@ -40,9 +40,9 @@ final class ContainerApplications implements ApplicationSource {
     @Override
     public Optional<ValueOrigin> origin(String application) {
         return current.stream()
-                .filter(one -> one.name().equals(application) && !one.isClosed())
+                .filter(endpoint -> endpoint.name().equals(application) && !endpoint.isClosed())
                 .findFirst()
-                .map(one -> new ValueOrigin.Container(one.endpointName()));
+                .map(endpoint -> new ValueOrigin.Container(endpoint.endpointName()));
     }
 
     @Override

@@ -121,12 +121,12 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     private synchronized void waited(List<Vanished> some, Consumer<Contents> consumer) {
-        some.forEach(one -> one.waited = true);
+        some.forEach(entry -> entry.waited = true);
         handOver(consumer);
     }
 
     private void handOver(Consumer<Contents> consumer) {
-        vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
+        vanished.values().removeIf(entry -> entry.waited && entry.errorsBefore.containsAll(last.errors()));
         List<Application> applications = new ArrayList<>(last.applications());
         applications.addAll(last.closed());
         List<Problem> problems = new ArrayList<>();
@@ -137,9 +137,9 @@ final class DirectoryApplications implements ApplicationSource {
                 problems.add(AgentProblem.APPLICATION_FILE_INVALID.about(application, arg("errors", errors)));
             }
         });
-        vanished.forEach((name, one) -> {
-            applications.addAll(one.endpoints);
-            if (one.waited) {
+        vanished.forEach((name, entry) -> {
+            applications.addAll(entry.endpoints);
+            if (entry.waited) {
                 problems.add(AgentProblem.APPLICATION_FILE_MISSING.of(arg("application", name)));
             }
         });

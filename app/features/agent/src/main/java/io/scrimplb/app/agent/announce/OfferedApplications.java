@@ -256,7 +256,7 @@ final class OfferedApplications {
         all.addAll(wanted.hidden());
 
         Set<LocalApplications.Served> targets = new HashSet<>();
-        all.forEach(one -> served(one).ifPresent(targets::add));
+        all.forEach(application -> served(application).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         containers.ifPresent(watcher -> watcher.follow(all));
         hosts.follow(all.stream()
@@ -265,22 +265,24 @@ final class OfferedApplications {
                 .collect(Collectors.toSet()));
         Map<String, Application> placed = new HashMap<>();
         Map<Application, Application> byDefinition = new IdentityHashMap<>();
-        for (Application one : all) {
-            String source = origins.getOrDefault(one.name(), "");
-            if (one.local().isEmpty() && local.ports().contains(one.applicationPort())) {
+        for (Application candidate : all) {
+            String source = origins.getOrDefault(candidate.name(), "");
+            if (candidate.local().isEmpty() && local.ports().contains(candidate.applicationPort())) {
                 // The definition points at an internal port that serves another application. Reject it, or clients
                 // could reach that application without passing its filters.
-                skipped.add(one);
+                skipped.add(candidate);
                 found.add(ofSource(
                         source,
                         AgentProblem.APPLICATION_PORT_RESERVED.of(
-                                arg("application", one.name()), arg("port", one.applicationPort()))));
+                                arg("application", candidate.name()), arg("port", candidate.applicationPort()))));
             } else {
-                Application application =
-                        served(one).map(ports::get).map(one::withPort).orElse(one);
+                Application application = served(candidate)
+                        .map(ports::get)
+                        .map(candidate::withPort)
+                        .orElse(candidate);
                 Application resolved = resolved(application, problem -> found.add(ofSource(source, problem)));
-                placed.putIfAbsent(place(one), resolved);
-                byDefinition.put(one, resolved);
+                placed.putIfAbsent(place(candidate), resolved);
+                byDefinition.put(candidate, resolved);
             }
         }
         found.sort(Comparator.comparing(Problem::severity));

@@ -115,17 +115,18 @@ final class OwnProblems implements Feature, MembershipEvents {
             followed = now;
             places = new LinkedHashMap<>();
             now.applications().stream()
-                    .filter(one ->
-                            one.hasPort() && !one.isStopped() && !local.ports().contains(one.applicationPort()))
-                    .forEach(one -> places.put(one, placesOf(one)));
+                    .filter(application -> application.hasPort()
+                            && !application.isStopped()
+                            && !local.ports().contains(application.applicationPort()))
+                    .forEach(application -> places.put(application, placesOf(application)));
         }
         silent = look();
         List<Problem> problems = new ArrayList<>(silent);
         others.stream()
-                .filter(one -> one.endpoint().isEmpty()
+                .filter(problem -> problem.endpoint().isEmpty()
                         && (role == Role.BACKEND
-                                ? !NOT_SENT.equals(one.subject().kind())
-                                : one.subject().kind().equals(Subject.APPLICATION)))
+                                ? !NOT_SENT.equals(problem.subject().kind())
+                                : problem.subject().kind().equals(Subject.APPLICATION)))
                 .sorted(Comparator.comparing(Problem::severity))
                 .forEach(problems::add);
         if (problems.size() > MemberProblems.MAX_PROBLEMS) {
@@ -152,7 +153,7 @@ final class OwnProblems implements Feature, MembershipEvents {
      */
     private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));
-        if (application.host() == null && all.stream().noneMatch(one -> PortWatch.isLocal(one.getAddress()))) {
+        if (application.host() == null && all.stream().noneMatch(address -> PortWatch.isLocal(address.getAddress()))) {
             all.add(new InetSocketAddress(application.applicationPort()));
         }
         return new PortWatch.Place(all, !application.protocol().usesTcp());

@@ -160,7 +160,7 @@ public final class DeployResources {
     private Reply renew(AdminRequest request) throws IOException {
         String named = request.parameter("signal").orElse("alive");
         Optional<Deploys.Signal> signal = Arrays.stream(Deploys.Signal.values())
-                .filter(one -> one.name().equalsIgnoreCase(named))
+                .filter(candidate -> candidate.name().equalsIgnoreCase(named))
                 .findFirst();
         Optional<String> id = request.parameter("id");
         if (signal.isEmpty() || id.isEmpty()) {

@@ -114,7 +114,7 @@ public record DefinitionCommands(CommandContext context) {
             process.find(EffectiveConfigResources.DEFINITIONS)
                     .ifPresent(response -> ProcessApi.bind(response, Definitions.class)
                             .applications()
-                            .forEach(one -> all.putIfAbsent(one.name(), one)));
+                            .forEach(definition -> all.putIfAbsent(definition.name(), definition)));
             for (Listed own :
                     process.get(LocalApplicationResources.PATH, Listing.class).applications()) {
                 var here = new Definition(

@@ -136,17 +136,17 @@ public record DrainCommand(CommandContext context) {
     private static Optional<AdminClient> localProcess(LoadedConfig loaded, Optional<String> name) {
         ProcessSearch backends = ProcessSearch.of(loaded, Role.BACKEND);
         Optional<AdminClient> backend = backends.one();
-        if (backend.filter(one -> name.isEmpty() || has(one, name)).isPresent()) {
+        if (backend.filter(client -> name.isEmpty() || has(client, name)).isPresent()) {
             return backend;
         }
         Optional<AdminClient> loadBalancer =
                 ProcessSearch.of(loaded, Role.LOAD_BALANCER).one();
-        if (loadBalancer.filter(one -> has(one, name)).isPresent()) {
+        if (loadBalancer.filter(client -> has(client, name)).isPresent()) {
             return loadBalancer;
         }
         if (name.isPresent()
                 && loadBalancer
-                        .flatMap(one -> new ProcessApi(one).find("/api/v1/load-balancers"))
+                        .flatMap(client -> new ProcessApi(client).find("/api/v1/load-balancers"))
                         .isPresent()) {
             return Optional.empty();
         }

@@ -139,9 +139,9 @@ final class OperatorDrain {
         if (undo) {
             // Applications and backend processes on the machine may have been drained individually. Undo those drains
             // too, so that the whole machine returns to service.
-            for (Application each : applications().applications()) {
-                String name = each.name();
-                if (isDrained(each)) {
+            for (Application candidate : applications().applications()) {
+                String name = candidate.name();
+                if (isDrained(candidate)) {
                     new OperatorDrain(loadBalancer, out, target, Optional.of(name)).applyTo(name, true);
                 }
             }
@@ -196,7 +196,7 @@ final class OperatorDrain {
     /** Returns the endpoints in {@code answer} that this drain applies to. */
     private List<Endpoint> endpoints(Applications answer) {
         return answer.applications().stream()
-                .filter(each -> application.isEmpty() || application.get().equals(each.name()))
+                .filter(candidate -> application.isEmpty() || application.get().equals(candidate.name()))
                 .flatMap(this::ownEndpoints)
                 .toList();
     }

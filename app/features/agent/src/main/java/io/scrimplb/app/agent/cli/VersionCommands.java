@@ -98,7 +98,7 @@ record VersionCommands(CommandContext context) {
                     ExitCode.USAGE,
                     "choose a version with --version: "
                             + states.entrySet().stream()
-                                    .map(one -> ApplicationVersion.of(one.getKey()) + " (" + one.getValue() + ")")
+                                    .map(entry -> ApplicationVersion.of(entry.getKey()) + " (" + entry.getValue() + ")")
                                     .collect(Collectors.joining(", ")));
         }
         return meant.get(0);

@@ -60,10 +60,12 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
         Map<InetAddress, AddressRange> found = new LinkedHashMap<>();
         try {
             NetworkInterface.networkInterfaces()
-                    .flatMap(one -> one.getInterfaceAddresses().stream())
-                    .filter(one -> !one.getAddress().isLinkLocalAddress() && one.getNetworkPrefixLength() > 0)
-                    .forEach(one -> found.put(
-                            one.getAddress(), new AddressRange(one.getAddress(), one.getNetworkPrefixLength())));
+                    .flatMap(networkInterface -> networkInterface.getInterfaceAddresses().stream())
+                    .filter(address ->
+                            !address.getAddress().isLinkLocalAddress() && address.getNetworkPrefixLength() > 0)
+                    .forEach(address -> found.put(
+                            address.getAddress(),
+                            new AddressRange(address.getAddress(), address.getNetworkPrefixLength())));
         } catch (SocketException e) {
             // Continue without the interface list, because published ports do not need it. The list is read again on
             // the next attempt.

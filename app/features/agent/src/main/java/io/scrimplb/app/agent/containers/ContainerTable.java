@@ -120,7 +120,7 @@ final class ContainerTable {
 
         boolean maySleep() {
             return labels.applications().stream()
-                    .anyMatch(one -> one.config().sleep().isPresent());
+                    .anyMatch(application -> application.config().sleep().isPresent());
         }
 
         void forgetWays() {
@@ -341,10 +341,10 @@ final class ContainerTable {
         Set<Port> ports = new HashSet<>();
         for (Entry entry : entries.values()) {
             entry.labels.applications().stream()
-                    .map(one -> new Port(
+                    .map(application -> new Port(
                             entry.container,
-                            one.config().applicationPort(),
-                            !one.config().protocol().usesTcp()))
+                            application.config().applicationPort(),
+                            !application.config().protocol().usesTcp()))
                     .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.ways.containsKey(port.number()))
                     .forEach(ports::add);
         }
@@ -494,8 +494,8 @@ final class ContainerTable {
         ready = next;
     }
 
-    private static Instant earlier(Instant one, Instant other) {
-        return one.isBefore(other) ? one : other;
+    private static Instant earlier(Instant first, Instant other) {
+        return first.isBefore(other) ? first : other;
     }
 
     /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */

@@ -147,8 +147,8 @@ final class DeployProgress {
                 : "no response from " + String.join(", ", usage.unanswered());
     }
 
-    static String count(int number, String one, String several) {
-        return number + " " + (number == 1 ? one : several);
+    static String count(int number, String singular, String several) {
+        return number + " " + (number == 1 ? singular : several);
     }
 
     static String requests(int number) {

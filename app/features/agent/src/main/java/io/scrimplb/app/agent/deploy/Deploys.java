@@ -115,7 +115,7 @@ public final class Deploys implements Feature, MembershipEvents {
         if (active
                 || host.defined().values().stream()
                         .flatMap(List::stream)
-                        .anyMatch(one -> one.sleep().isPresent())) {
+                        .anyMatch(endpoint -> endpoint.sleep().isPresent())) {
             stepSoon();
         }
     }
@@ -202,7 +202,7 @@ public final class Deploys implements Feature, MembershipEvents {
                     application + " uses UDP, which 'scrimp deploy' does not support; restart the application yourself,"
                             + " or edit its definition to change the target");
         }
-        if (defined.stream().noneMatch(one -> Overlay.hasAddress(one) || one.endpoint() != null)) {
+        if (defined.stream().noneMatch(endpoint -> Overlay.hasAddress(endpoint) || endpoint.endpoint() != null)) {
             throw DeployRefused.because(
                     application + " has no endpoint to restart or move, because a filter such as a redirect answers all"
                             + " its requests; edit its definition instead");

@@ -44,7 +44,7 @@ final class HealthWait {
      */
     boolean hasPassed(List<Application> endpoints, long nowNanos) {
         List<Application> all = endpoints.stream()
-                .flatMap(one -> host.resolved(one).stream())
+                .flatMap(endpoint -> host.resolved(endpoint).stream())
                 .filter(Application::hasPort)
                 .toList();
         Check last = running;
@@ -66,7 +66,7 @@ final class HealthWait {
             }
         }
         Optional<Application> open =
-                all.stream().filter(one -> !passed.contains(one)).findFirst();
+                all.stream().filter(endpoint -> !passed.contains(endpoint)).findFirst();
         if (open.isPresent() && (nextNanos == null || nowNanos - nextNanos >= 0)) {
             reason = nextNanos == null ? "it has not responded yet" : reason;
             running = new Check(open.get(), host.check(open.get(), strict));

@@ -72,7 +72,8 @@ public final class Overlay {
         return endpoints
                 .get(0)
                 .sleep()
-                .filter(first -> endpoints.stream().allMatch(one -> one.sleep().equals(Optional.of(first))));
+                .filter(first ->
+                        endpoints.stream().allMatch(endpoint -> endpoint.sleep().equals(Optional.of(first))));
     }
 
     /**

@@ -226,8 +226,8 @@ final class RestartDeploy implements Deploy {
         FleetUsage usage = host.usage(name);
         boolean known = usage.isComplete()
                 && usage.endpoints()
-                        .noneMatch(one -> one.name().equals(Application.STOPPED)
-                                && one.role() != ApplicationUsage.EndpointRole.WITHDRAWN);
+                        .noneMatch(endpoint -> endpoint.name().equals(Application.STOPPED)
+                                && endpoint.role() != ApplicationUsage.EndpointRole.WITHDRAWN);
         if (known || progress.hasTaken(ANSWER, nowNanos)) {
             progress.warnOfOperatorDrain(host, usage);
             progress.end(

@@ -57,7 +57,7 @@ final class Sleepers {
                     groups.computeIfAbsent(key, unused -> new HashMap<>())
                             .put(name, records.of(defined).endpoints(defined));
                 });
-            } else if (defined.stream().anyMatch(one -> one.sleep().isPresent())) {
+            } else if (defined.stream().anyMatch(endpoint -> endpoint.sleep().isPresent())) {
                 found.add(AgentProblem.SLEEP_SETTINGS_DIFFER.about(name));
             }
         });
@@ -101,8 +101,8 @@ final class Sleepers {
      */
     void step(Set<String> untouchable, long nowNanos) {
         sleepers.values().stream()
-                .filter(one -> Collections.disjoint(one.applications(), untouchable))
-                .forEach(one -> one.step(nowNanos));
+                .filter(sleeper -> Collections.disjoint(sleeper.applications(), untouchable))
+                .forEach(sleeper -> sleeper.step(nowNanos));
         List<Problem> all = new ArrayList<>(ofDefinitions);
         byApplication.forEach((name, sleeper) -> sleeper.problem(name).ifPresent(all::add));
         problems.set(all).begun().forEach(problem -> log.warn("{}", problem.sentence()));
@@ -131,7 +131,7 @@ final class Sleepers {
     Set<String> applications(Predicate<Sleeper> which) {
         return sleepers.values().stream()
                 .filter(which)
-                .flatMap(one -> one.applications().stream())
+                .flatMap(sleeper -> sleeper.applications().stream())
                 .collect(Collectors.toSet());
     }
 

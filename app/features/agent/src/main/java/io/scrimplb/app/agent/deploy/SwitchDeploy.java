@@ -97,7 +97,7 @@ final class SwitchDeploy implements Deploy {
     private static List<Application> without(List<Application> these, List<Application> others) {
         Set<String> targets = others.stream().map(ApplicationTarget::of).collect(Collectors.toSet());
         return these.stream()
-                .filter(one -> !targets.contains(ApplicationTarget.of(one)))
+                .filter(endpoint -> !targets.contains(ApplicationTarget.of(endpoint)))
                 .toList();
     }
 
@@ -203,12 +203,17 @@ final class SwitchDeploy implements Deploy {
     }
 
     private void confirm(FleetUsage usage, long nowNanos) {
-        List<String> behind =
-                lacking(usage, coming, one -> one.role() == EndpointRole.SERVING || one.role() == EndpointRole.WAITING);
+        List<String> behind = lacking(
+                usage,
+                coming,
+                endpoint -> endpoint.role() == EndpointRole.SERVING || endpoint.role() == EndpointRole.WAITING);
         boolean switched = usage.isComplete()
                 && behind.isEmpty()
-                && usage.endpoints().filter(among(leaving)).allMatch(one -> one.role() == EndpointRole.WITHDRAWN);
-        boolean waits = usage.endpoints().filter(among(coming)).anyMatch(one -> one.role() == EndpointRole.WAITING);
+                && usage.endpoints()
+                        .filter(among(leaving))
+                        .allMatch(endpoint -> endpoint.role() == EndpointRole.WITHDRAWN);
+        boolean waits =
+                usage.endpoints().filter(among(coming)).anyMatch(endpoint -> endpoint.role() == EndpointRole.WAITING);
         // If saving the deploy failed, revert it now rather than lose it silently at the next restart. A DECIDED deploy
         // cannot be lost, because the load balancers have their own record of it.
         boolean decided = kind == Kind.DECIDED;
@@ -292,7 +297,7 @@ final class SwitchDeploy implements Deploy {
 
     private Predicate<OfEndpoint> among(List<Application> endpoints) {
         Set<String> names = endpoints.stream()
-                .flatMap(one -> host.resolved(one).stream())
+                .flatMap(endpoint -> host.resolved(endpoint).stream())
                 .map(Application::endpointName)
                 .collect(Collectors.toSet());
         return reported -> names.contains(reported.name());

@@ -17,12 +17,12 @@ final class VersionCommandsTest {
         ObjectNode application = JsonNodeFactory.instance.objectNode().put("name", "blog");
         Pattern.compile(" ")
                 .splitAsStream(versions)
-                .map(one -> one.split(":", 2))
-                .forEach(one -> application
+                .map(version -> version.split(":", 2))
+                .forEach(parts -> application
                         .withArray("versions")
                         .addObject()
-                        .put("version", one[0])
-                        .put("state", one[1]));
+                        .put("version", parts[0])
+                        .put("state", parts[1]));
         try {
             return VersionCommands.choose(action, application);
         } catch (CommandFailure unclear) {

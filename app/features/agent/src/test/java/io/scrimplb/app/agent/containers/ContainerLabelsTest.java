@@ -310,7 +310,7 @@ final class ContainerLabelsTest {
                 "traefik.http.services.two.loadbalancer.server.port=2");
 
         assertThat(read.applications())
-                .extracting(one -> routes(one.config()))
+                .extracting(application -> routes(application.config()))
                 .containsExactly("web-api [api.test] [/] 2", "web-web [a.test] [/] 1");
     }
 

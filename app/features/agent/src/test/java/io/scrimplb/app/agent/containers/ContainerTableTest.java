@@ -58,7 +58,9 @@ final class ContainerTableTest {
                     .isEqualTo(before);
         }
         return applications().stream()
-                .map(one -> one.hasPort() ? one.identity() : one.name() + (one.isClosed() ? " closed" : "?"))
+                .map(application -> application.hasPort()
+                        ? application.identity()
+                        : application.name() + (application.isClosed() ? " closed" : "?"))
                 .toList();
     }
 

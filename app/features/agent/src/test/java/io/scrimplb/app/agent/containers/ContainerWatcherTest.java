@@ -89,7 +89,7 @@ final class ContainerWatcherTest {
             applications = all;
             problems = found.stream().map(Problem::details).toList();
             announced.add(all.stream()
-                    .map(one -> one.hasPort() ? one.identity() : one.name() + "?")
+                    .map(application -> application.hasPort() ? application.identity() : application.name() + "?")
                     .sorted()
                     .toList());
         });
@@ -112,8 +112,8 @@ final class ContainerWatcherTest {
     /** Returns when all earlier events have had their effect. */
     private void settle(String name) {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
-        await().until(() ->
-                applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
+        await().until(() -> applications.stream()
+                .anyMatch(application -> application.name().equals(name) && application.applicationPort() != 0));
     }
 
     @Test

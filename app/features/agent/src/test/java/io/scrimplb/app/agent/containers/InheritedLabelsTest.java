@@ -24,11 +24,11 @@ final class InheritedLabelsTest {
 
     private static ObjectNode json(String text) {
         ObjectNode json = ScriptedEngine.container("web", "172.17.0.2", 3000);
-        Stream.of(text.split(" ", -1)).filter(one -> !one.isEmpty()).forEach(one -> {
-            if (Character.isUpperCase(one.charAt(0))) {
-                json.withArray("/Config/Env").add(one);
+        Stream.of(text.split(" ", -1)).filter(word -> !word.isEmpty()).forEach(word -> {
+            if (Character.isUpperCase(word.charAt(0))) {
+                json.withArray("/Config/Env").add(word);
             } else {
-                json.withObject("/Config/Labels").put(one.split("=", 2)[0], one.split("=", 2)[1]);
+                json.withObject("/Config/Labels").put(word.split("=", 2)[0], word.split("=", 2)[1]);
             }
         });
         return json;

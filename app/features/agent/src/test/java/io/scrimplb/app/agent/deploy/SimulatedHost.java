@@ -110,8 +110,9 @@ final class SimulatedHost implements ApplicationHost, Service {
     /** The announced endpoints with a weight, such as {@code 3001 1.5.0}. */
     List<String> serving() {
         return announced().stream()
-                .filter(one -> one.weight() > 0)
-                .map(one -> one.endpointName() + (one.version() == null ? "" : " " + one.version()))
+                .filter(application -> application.weight() > 0)
+                .map(application ->
+                        application.endpointName() + (application.version() == null ? "" : " " + application.version()))
                 .toList();
     }
 
@@ -133,9 +134,10 @@ final class SimulatedHost implements ApplicationHost, Service {
         Stream.concat(balancer.requests.keySet().stream(), balancer.streams.keySet().stream())
                 .forEach(endpoint -> roles.put(endpoint, EndpointRole.WITHDRAWN));
         announced().stream()
-                .filter(one -> one.name().equals(name))
-                .forEach(one ->
-                        roles.put(one.endpointName(), one.weight() == 0 ? EndpointRole.STANDBY : EndpointRole.SERVING));
+                .filter(application -> application.name().equals(name))
+                .forEach(application -> roles.put(
+                        application.endpointName(),
+                        application.weight() == 0 ? EndpointRole.STANDBY : EndpointRole.SERVING));
         List<OfEndpoint> endpoints = new ArrayList<>();
         roles.forEach((endpoint, role) -> endpoints.add(new OfEndpoint(
                 endpoint,
@@ -190,7 +192,7 @@ final class SimulatedHost implements ApplicationHost, Service {
     public Optional<Application> resolved(Application endpoint) {
         Overlay.Result result = overlay.apply(defined);
         return Stream.concat(result.announced().stream(), result.hidden().stream())
-                .filter(one -> one.identity().equals(endpoint.identity()))
+                .filter(application -> application.identity().equals(endpoint.identity()))
                 .findFirst();
     }
 

@@ -123,18 +123,18 @@ final class AccessRules {
             next = root.parent(next.get());
         }
         Htaccess access = next.map(remembered::get).orElse(Htaccess.NONE);
-        for (Path each : unread) {
+        for (Path accessFile : unread) {
             try {
-                HtaccessParser.Result file = HtaccessParser.read(each, method);
-                file.problem(each).ifPresent(problem -> unsupported.put(each, problem));
-                access = access.with(file.access(), requestPath(each));
+                HtaccessParser.Result file = HtaccessParser.read(accessFile, method);
+                file.problem(accessFile).ifPresent(problem -> unsupported.put(accessFile, problem));
+                access = access.with(file.access(), requestPath(accessFile));
             } catch (IOException e) {
                 root.report(FilesProblem.HTACCESS_UNREADABLE.of(
-                        arg("directory", PathText.printable(each)), arg("error", IoErrorText.text(e))));
+                        arg("directory", PathText.printable(accessFile)), arg("error", IoErrorText.text(e))));
                 access = Htaccess.BROKEN;
             }
             if (remembered.size() < MAX_REMEMBERED) {
-                remembered.put(each, access);
+                remembered.put(accessFile, access);
             }
         }
         return access;

@@ -345,8 +345,8 @@ final class DocumentRoot {
     List<String> names(Entry directory, int most) throws IOException {
         List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = ContainedFile.openDirectory(directory.base(), directory.real())) {
-            for (Iterator<Path> each = files.iterator(); each.hasNext() && names.size() < most; ) {
-                names.add(nameOf(each.next()));
+            for (Iterator<Path> iterator = files.iterator(); iterator.hasNext() && names.size() < most; ) {
+                names.add(nameOf(iterator.next()));
             }
         } catch (DirectoryIteratorException e) {
             throw new IOException(e);

@@ -55,17 +55,17 @@ final class FileResponses {
         Optional<String> encoding = Optional.empty();
         double best = 0;
         AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
-        for (Encoding each : ENCODINGS) {
-            Optional<Entry> copy = root.findFile(original.path() + each.suffix());
+        for (Encoding candidate : ENCODINGS) {
+            Optional<Entry> copy = root.findFile(original.path() + candidate.suffix());
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
                     && modified(copy.get()).plus(STALE).isAfter(modified(original))) {
                 addIfAbsent("Vary", "Accept-Encoding");
-                double quality = accepted.weight(each.name());
+                double quality = accepted.weight(candidate.name());
                 if (quality > best) {
                     best = quality;
                     chosen = copy.get();
-                    encoding = Optional.of(each.name());
+                    encoding = Optional.of(candidate.name());
                 }
             }
         }

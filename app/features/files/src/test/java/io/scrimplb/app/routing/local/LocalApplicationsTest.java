@@ -317,8 +317,8 @@ final class LocalApplicationsTest {
         Gate gate = new Gate((from, to) -> true, 100);
         List<String> served = new ArrayList<>();
 
-        connections(200).forEach(one -> gate.enter("flooded", one, () -> served.add("flooded")));
-        connections(10).forEach(one -> gate.enter("other", one, () -> served.add("other")));
+        connections(200).forEach(connection -> gate.enter("flooded", connection, () -> served.add("flooded")));
+        connections(10).forEach(connection -> gate.enter("other", connection, () -> served.add("other")));
 
         assertThat(served).filteredOn("other"::equals).hasSize(10);
     }
@@ -342,19 +342,19 @@ final class LocalApplicationsTest {
 
     @Test
     void aLoadBalancerIsAdmittedForAWhileAfterItHasLeftAndThisMachineOnlyIfOneRunsOnIt() throws IOException {
-        InetAddress one = InetAddress.getByName("192.0.2.101");
+        InetAddress first = InetAddress.getByName("192.0.2.101");
         InetAddress other = InetAddress.getByName("192.0.2.102");
         InetAddress own = InetAddress.getByName("127.0.0.1");
         AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
         LoadBalancerAddresses balancers = new LoadBalancerAddresses(now::get);
-        Supplier<List<InetAddress>> admitted = () -> Stream.of(one, other, own)
+        Supplier<List<InetAddress>> admitted = () -> Stream.of(first, other, own)
                 .filter(from -> balancers.admits(from, own, false))
                 .toList();
 
-        balancers.follow(Set.of(one));
-        assertThat(admitted.get()).containsExactly(one);
+        balancers.follow(Set.of(first));
+        assertThat(admitted.get()).containsExactly(first);
         balancers.follow(Set.of(other));
-        assertThat(admitted.get()).containsExactly(one, other);
+        assertThat(admitted.get()).containsExactly(first, other);
         balancers.follow(Set.of());
         now.set(Instant.EPOCH.plusSeconds(3600));
         assertThat(admitted.get()).containsExactly(other);

@@ -271,7 +271,7 @@ public final class DnsSchema implements ConfigSection {
         dns.find(NAMES).ifPresent(withAddresses::addAll);
         dns.find(NAME_SERVERS)
                 .orElse(List.of())
-                .forEach(each -> each.find(SERVER_NAME).ifPresent(withAddresses::add));
+                .forEach(server -> server.find(SERVER_NAME).ifPresent(withAddresses::add));
         DnsRecordSchema.check(records, withAddresses, problems);
     }
 
@@ -310,7 +310,8 @@ public final class DnsSchema implements ConfigSection {
                         .map(DnsRecordSchema::toConfig)
                         .toList(),
                 dns.need(NAME_SERVERS).stream()
-                        .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
+                        .map(server ->
+                                new DnsConfig.NameServer(server.need(SERVER_NAME), server.need(SERVER_ADDRESSES)))
                         .toList(),
                 policy,
                 // Return a single address per answer with the weighted policy. Resolvers shuffle the addresses in an

@@ -257,8 +257,8 @@ public final class OrchestratorSchema implements ConfigSection {
         if (all.has(MAX)) {
             groups.add(toGroup(all, Optional.empty(), List.of()));
         }
-        for (Values each : all.need(APPLICATIONS)) {
-            groups.add(toGroup(each, each.find(NAME), each.need(DOMAINS)));
+        for (Values application : all.need(APPLICATIONS)) {
+            groups.add(toGroup(application, application.find(NAME), application.need(DOMAINS)));
         }
         return new OrchestratorConfig(all.find(PRIMARY), all.need(DRY_RUN), all.find(PROMETHEUS), groups);
     }

@@ -146,11 +146,12 @@ final class DnsServer implements AutoCloseable {
                 var unused = socket.close();
             }
         });
-        for (InetAddress each : present) {
-            boolean wanted = virtual.contains(each) || (!each.isLinkLocalAddress() && udp.size() < MAX_UDP_SOCKETS);
-            if (wanted && !udp.containsKey(each)) {
+        for (InetAddress address : present) {
+            boolean wanted =
+                    virtual.contains(address) || (!address.isLinkLocalAddress() && udp.size() < MAX_UDP_SOCKETS);
+            if (wanted && !udp.containsKey(address)) {
                 try {
-                    udp.put(each, bindUdp(each));
+                    udp.put(address, bindUdp(address));
                 } catch (IOException e) {
                     // This failure is expected for a newly added IPv6 address, which cannot be bound for about a
                     // second. The next call to listen() tries again.

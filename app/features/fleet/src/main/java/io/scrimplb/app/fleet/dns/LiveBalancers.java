@@ -61,8 +61,9 @@ final class LiveBalancers {
     boolean receive(Member from, DnsHeartbeat heartbeat, long now) {
         // Discard old heartbeats, except those whose request to remove a load balancer from DNS is still in effect.
         latest.values()
-                .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
-                        && each.heartbeat().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
+                .removeIf(received -> now - received.nanos() > REPLACEMENT_NANOS
+                        && received.heartbeat().leftOut().keySet().stream()
+                                .noneMatch(id -> received.leavesOut(id, now)));
         if (!heartbeat.addresses().isEmpty()) {
             latest.values()
                     .removeIf(before -> before.heartbeat().replaced()
@@ -81,14 +82,14 @@ final class LiveBalancers {
             return;
         }
         List<Received> live = latest.values().stream()
-                .filter(each -> !each.heartbeat().addresses().isEmpty())
-                .filter(each -> each.heartbeat().replaced()
-                        ? now - each.nanos() <= REPLACEMENT_NANOS
-                        : isAlive(each, view, now))
+                .filter(received -> !received.heartbeat().addresses().isEmpty())
+                .filter(received -> received.heartbeat().replaced()
+                        ? now - received.nanos() <= REPLACEMENT_NANOS
+                        : isAlive(received, view, now))
                 .toList();
         List<Received> wanted = live.stream()
-                .filter(each -> latest.values().stream()
-                        .noneMatch(sender -> sender.leavesOut(each.from().id(), now)))
+                .filter(received -> latest.values().stream()
+                        .noneMatch(sender -> sender.leavesOut(received.from().id(), now)))
                 .toList();
         anyLive = !live.isEmpty();
         // If no load balancer is live, keep the old addresses. Stale addresses are better than an empty answer, which
@@ -113,8 +114,9 @@ final class LiveBalancers {
         return Map.copyOf(weights);
     }
 
-    private static boolean isAlive(Received each, PeerView view, long now) {
-        return now - each.nanos() <= SILENCE_NANOS && view.isAlive(each.from().id());
+    private static boolean isAlive(Received received, PeerView view, long now) {
+        return now - received.nanos() <= SILENCE_NANOS
+                && view.isAlive(received.from().id());
     }
 
     /**
@@ -143,7 +145,7 @@ final class LiveBalancers {
      */
     Map<String, String> challenges() {
         Map<String, String> all = new HashMap<>();
-        latest.values().forEach(each -> all.putAll(each.heartbeat().challenges()));
+        latest.values().forEach(received -> all.putAll(received.heartbeat().challenges()));
         return all;
     }
 
@@ -195,10 +197,10 @@ final class LiveBalancers {
     Optional<Member> updater(PeerView view, long now) {
         return view.all().stream()
                 .filter(member -> {
-                    Received each = latest.get(member.id());
-                    return each != null
-                            && each.heartbeat().duty() == DnsHeartbeat.Duty.UPDATES
-                            && isAlive(each, view, now);
+                    Received received = latest.get(member.id());
+                    return received != null
+                            && received.heartbeat().duty() == DnsHeartbeat.Duty.UPDATES
+                            && isAlive(received, view, now);
                 })
                 .findFirst();
     }
@@ -209,7 +211,7 @@ final class LiveBalancers {
      */
     long stopWaitMillis() {
         return latest.values().stream()
-                .mapToLong(each -> each.heartbeat().stopWaitMillis())
+                .mapToLong(received -> received.heartbeat().stopWaitMillis())
                 .max()
                 .orElse(0);
     }

@@ -177,7 +177,7 @@ final class Zone {
     /** Sets the ACME challenge records, given as a map from TXT value to record name. */
     void useChallenges(Map<String, String> names) {
         challenges = names.entrySet().stream()
-                .map(each -> txt(name(each.getValue()), each.getKey()))
+                .map(entry -> txt(name(entry.getValue()), entry.getKey()))
                 .toList();
     }
 

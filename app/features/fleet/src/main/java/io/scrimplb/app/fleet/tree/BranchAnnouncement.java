@@ -229,7 +229,8 @@ public record BranchAnnouncement(List<Application> applications, List<Problem> p
     private static ApplicationOptions.Rewrites announced(LocalContent.Rewrites rewrites) {
         return new ApplicationOptions.Rewrites(
                 rewrites.replacements().stream()
-                        .map(each -> new ApplicationOptions.Replacement(each.from(), each.to(), each.ofAllPaths()))
+                        .map(replacement -> new ApplicationOptions.Replacement(
+                                replacement.from(), replacement.to(), replacement.ofAllPaths()))
                         .toList(),
                 rewrites.complete());
     }

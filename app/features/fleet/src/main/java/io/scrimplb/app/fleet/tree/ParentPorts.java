@@ -130,7 +130,9 @@ public final class ParentPorts {
             ProxySpec spec, List<ExportedUpstream> served, Supplier<CertificateSpec> fallback, Instant now) {
         assign(
                 served,
-                spec.listeners().stream().map(one -> one.address().getPort()).collect(Collectors.toSet()),
+                spec.listeners().stream()
+                        .map(listener -> listener.address().getPort())
+                        .collect(Collectors.toSet()),
                 now);
         Set<String> upstreams =
                 spec.upstreams().stream().map(UpstreamSpec::name).collect(Collectors.toSet());
@@ -147,7 +149,7 @@ public final class ParentPorts {
         listeners.addAll(spec.listeners());
         TlsSpec tls = spec.tls();
         if (tls.certificates().isEmpty()
-                && listeners.stream().anyMatch(one -> one instanceof HttpListenerSpec http && http.tls())) {
+                && listeners.stream().anyMatch(listener -> listener instanceof HttpListenerSpec http && http.tls())) {
             tls = new TlsSpec(List.of(fallback.get()), tls.passthroughs(), tls.challenges(), tls.http2(), tls.http3());
         }
         return new ProxySpec(
@@ -200,15 +202,15 @@ public final class ParentPorts {
         slots.values().forEach(slot -> taken.add(slot.port));
         long room =
                 MAX_PORTS - wanted.keySet().stream().filter(slots::containsKey).count();
-        for (Map.Entry<Key, ExportedUpstream> each : wanted.entrySet()) {
-            Key key = each.getKey();
+        for (Map.Entry<Key, ExportedUpstream> entry : wanted.entrySet()) {
+            Key key = entry.getKey();
             if (!slots.containsKey(key) && room > 0) {
                 free(key, taken).ifPresent(port -> slots.put(key, new Slot(port)));
                 room--;
             }
             Slot slot = slots.get(key);
             if (slot != null) {
-                slot.served = each.getValue();
+                slot.served = entry.getValue();
                 slot.goneSince = null;
             }
         }
@@ -216,19 +218,19 @@ public final class ParentPorts {
 
     private void retire(Set<Key> wanted, Instant now) {
         List<Key> gone = new ArrayList<>();
-        for (Map.Entry<Key, Slot> each : new LinkedHashMap<>(slots).entrySet()) {
-            if (each.getValue().goneSince == null && !wanted.contains(each.getKey())) {
-                each.getValue().goneSince = now;
-                slots.remove(each.getKey());
-                slots.put(each.getKey(), each.getValue());
+        for (Map.Entry<Key, Slot> entry : new LinkedHashMap<>(slots).entrySet()) {
+            if (entry.getValue().goneSince == null && !wanted.contains(entry.getKey())) {
+                entry.getValue().goneSince = now;
+                slots.remove(entry.getKey());
+                slots.put(entry.getKey(), entry.getValue());
             }
         }
         Instant limit = now.minus(KEEP);
         busy.values().removeIf(since -> since.isBefore(limit));
         slots.entrySet()
-                .removeIf(each -> !wanted.contains(each.getKey())
-                        && each.getValue().goneSince != null
-                        && each.getValue().goneSince.isBefore(limit));
+                .removeIf(entry -> !wanted.contains(entry.getKey())
+                        && entry.getValue().goneSince != null
+                        && entry.getValue().goneSince.isBefore(limit));
         slots.keySet().stream().filter(key -> !wanted.contains(key)).forEach(gone::add);
         gone.subList(0, Math.max(0, gone.size() - MAX_KEPT)).forEach(slots::remove);
     }

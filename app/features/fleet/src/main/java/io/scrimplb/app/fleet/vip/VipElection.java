@@ -190,9 +190,9 @@ final class VipElection {
         }
         Received before = others.put(from.id(), new Received(from, advertisement, now));
         others.values()
-                .removeIf(each -> each.advertisement().replaced()
-                        && each.from().address().equals(from.address())
-                        && !each.from().id().equals(from.id()));
+                .removeIf(peer -> peer.advertisement().replaced()
+                        && peer.from().address().equals(from.address())
+                        && !peer.from().id().equals(from.id()));
         missing.remove(from.address());
         if (advertisement.holds()) {
             holderHeard = now;
@@ -221,7 +221,7 @@ final class VipElection {
 
     /** Returns whether another member is able to take over the address. */
     boolean hasSuccessor() {
-        return others.values().stream().anyMatch(each -> each.advertisement().fit());
+        return others.values().stream().anyMatch(peer -> peer.advertisement().fit());
     }
 
     /**
@@ -296,7 +296,7 @@ final class VipElection {
     }
 
     private boolean hearsHolder() {
-        return others.values().stream().anyMatch(each -> each.advertisement().holds());
+        return others.values().stream().anyMatch(peer -> peer.advertisement().holds());
     }
 
     private boolean isReminderDue(long now) {
@@ -310,7 +310,7 @@ final class VipElection {
             nextOffer = now + SILENCE_NANOS;
         }
         boolean unheard = (others.isEmpty() || !missing.isEmpty()) && missesOthers.getAsBoolean();
-        if (others.values().stream().anyMatch(each -> winsConflict(each, self))) {
+        if (others.values().stream().anyMatch(peer -> winsConflict(peer, self))) {
             holds = false;
         } else if (probes && unheard && !hasSuccessor() && now - nextOffer >= 0) {
             holds = false;
@@ -329,7 +329,7 @@ final class VipElection {
         // so that peers with a higher priority can speak up.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
-                && others.values().stream().noneMatch(each -> goesFirst(each, self));
+                && others.values().stream().noneMatch(peer -> goesFirst(peer, self));
         int needed = lastResort ? LAST_RESORT_PROBES : now - holderHeard < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
         // Check that the virtual IP is unused before taking it. Do not probe when taking over from an unhealthy peer
         // that still holds the address. That peer would answer every probe and block the takeover forever.
@@ -348,16 +348,16 @@ final class VipElection {
     }
 
     private void forgetSilent(long now) {
-        for (Received each : List.copyOf(others.values())) {
-            if (now - each.nanos() > (each.advertisement().replaced() ? REPLACEMENT_NANOS : SILENCE_NANOS)) {
-                others.remove(each.from().id());
-                missing.add(each.from().address());
+        for (Received peer : List.copyOf(others.values())) {
+            if (now - peer.nanos() > (peer.advertisement().replaced() ? REPLACEMENT_NANOS : SILENCE_NANOS)) {
+                others.remove(peer.from().id());
+                missing.add(peer.from().address());
                 use = new Use(0, use.millis());
                 incumbent = holds;
-                orphaned |= each.advertisement().holds() && !holds && !hearsHolder();
+                orphaned |= peer.advertisement().holds() && !holds && !hearsHolder();
                 reminders.clear();
                 REMINDERS.forEach(seconds -> reminders.add(now + TimeUnit.SECONDS.toNanos(seconds)));
-                if (each.advertisement().taking()) {
+                if (peer.advertisement().taking()) {
                     strayHookEnds = OptionalLong.of(now + LONGEST_HOOK_NANOS);
                 }
             }

@@ -57,7 +57,8 @@ class BranchAnnouncementTest {
         mark(1, BranchAnnouncement.Fitness.DOUBTED);
         assertThat(top.upstream("shop").endpoints().get(0))
                 .as("a doubt must not open a gate")
-                .matches(one -> one.suspected() && one.child().orElseThrow().ready());
+                .matches(endpoint ->
+                        endpoint.suspected() && endpoint.child().orElseThrow().ready());
         mark(1, BranchAnnouncement.Fitness.STOPPED);
         assertThat(top.upstream("shop").endpoints().get(0).child()).contains(new ChildSpec(2, 1, false));
         mark(0, BranchAnnouncement.Fitness.OUT_OF_SERVICE);

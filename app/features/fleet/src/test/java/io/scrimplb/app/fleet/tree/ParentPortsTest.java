@@ -48,8 +48,8 @@ class ParentPortsTest {
 
     private static List<Integer> open(ProxySpec spec) {
         return spec.listeners().stream()
-                .filter(one -> one.forParents().isPresent())
-                .map(one -> one.address().getPort())
+                .filter(listener -> listener.forParents().isPresent())
+                .map(listener -> listener.address().getPort())
                 .toList();
     }
 
@@ -85,14 +85,15 @@ class ParentPortsTest {
                         cluster.clock.instant())
                 .listeners()
                 .stream()
-                .filter(one -> one.forParents().isPresent())
+                .filter(listener -> listener.forParents().isPresent())
                 .toList();
         Supplier<BranchAnnouncement> announced = () -> BranchAnnouncement.of(
                 cluster.member("lb"), cluster.registry.plan().served(), ports.ports(), Map.of());
 
         assertThat(listeners.get()).singleElement().isInstanceOf(UdpListenerSpec.class);
         assertThat(announced.get().applications())
-                .extracting(one -> one.protocol() + " " + one.listenPort() + " " + one.applicationPort())
+                .extracting(application ->
+                        application.protocol() + " " + application.listenPort() + " " + application.applicationPort())
                 .containsExactly("UDP 8500 20000");
 
         cluster.decide("applications", "vpn", "{'filters': [{'allow': 'private'}]}");
@@ -123,7 +124,7 @@ class ParentPortsTest {
         cluster.backend("thief", TestCluster.application("raw", ApplicationProtocol.TCP, port, List.of("/")));
 
         assertThat(serve(ports, "a").listeners())
-                .filteredOn(one -> one.address().getPort() == port)
+                .filteredOn(listener -> listener.address().getPort() == port)
                 .as("the proxy opens the first")
                 .extracting(ListenerSpec::name)
                 .containsExactly("parents-" + port, "" + port);

@@ -89,7 +89,7 @@ final class SimulatedLevel {
 
     UpstreamSpec upstream(String application) {
         return cluster.registry.spec().upstreams().stream()
-                .filter(one -> one.name().equals(application))
+                .filter(upstream -> upstream.name().equals(application))
                 .findFirst()
                 .orElseThrow();
     }

@@ -84,13 +84,13 @@ class TreeSimulationTest {
 
     private static List<EndpointSpec> endpoints(SimulatedLevel level) {
         return level.cluster.registry.spec().upstreams().stream()
-                .flatMap(one -> one.endpoints().stream())
+                .flatMap(upstream -> upstream.endpoints().stream())
                 .toList();
     }
 
     private static int behind(SimulatedLevel level) {
         return endpoints(level).stream()
-                .mapToInt(one -> one.child().orElseThrow().endpoints())
+                .mapToInt(endpoint -> endpoint.child().orElseThrow().endpoints())
                 .sum();
     }
 

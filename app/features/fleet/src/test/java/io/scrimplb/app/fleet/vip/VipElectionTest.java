@@ -120,15 +120,15 @@ class VipElectionTest {
     private List<String> after(double seconds) {
         for (int i = 0; i < seconds * 4; i++) {
             now += VipElection.TICK_NANOS;
-            for (Balancer each : all) {
-                if (each.runs) {
-                    each.tick();
+            for (Balancer balancer : all) {
+                if (balancer.runs) {
+                    balancer.tick();
                 }
             }
         }
         return all.stream()
                 .filter(Balancer::holds)
-                .map(each -> each.member.id())
+                .map(balancer -> balancer.member.id())
                 .toList();
     }
 
@@ -312,7 +312,7 @@ class VipElectionTest {
     void anUnfitHolderTakesBackWhatNobodyWantsAndOffersItAgain() {
         List<Balancer> pair = pair(true);
         pair.get(0).side = 1;
-        pair.forEach(each -> each.fit = false);
+        pair.forEach(balancer -> balancer.fit = false);
         assertThat(after(10)).containsExactly("a");
         assertThat(steps).containsExactly("a RELEASE", "a RESUME");
 
@@ -422,11 +422,11 @@ class VipElectionTest {
                 victim.runs = random.nextInt(4) > 0;
                 after(random.nextInt(12) / 4.0);
             }
-            for (Balancer each : all) {
-                each.side = 0;
-                each.plugged = true;
-                each.fit = true;
-                each.runs = true;
+            for (Balancer balancer : all) {
+                balancer.side = 0;
+                balancer.plugged = true;
+                balancer.fit = true;
+                balancer.runs = true;
             }
             // No load balancer is ready while all of them are waiting to retry a failed hook.
             while (all.stream().allMatch(balancer -> balancer.backingOff)) {

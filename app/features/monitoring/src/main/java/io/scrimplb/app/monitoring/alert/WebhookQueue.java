@@ -100,8 +100,8 @@ final class WebhookQueue {
         return Optional.ofNullable(problem);
     }
 
-    private static boolean isSameIncident(AlertMessage one, AlertMessage other) {
-        return one.tracked().key().equals(other.tracked().key());
+    private static boolean isSameIncident(AlertMessage first, AlertMessage other) {
+        return first.tracked().key().equals(other.tracked().key());
     }
 
     private void sendNext() {

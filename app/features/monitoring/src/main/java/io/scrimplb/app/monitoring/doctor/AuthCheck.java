@@ -53,7 +53,7 @@ final class AuthCheck {
                 InetSocketAddress address = endpoint.address();
                 byAuth.getOrDefault(false, List.of()).stream()
                         .filter(other -> other.endpoints().stream()
-                                .anyMatch(one -> one.address().equals(address)))
+                                .anyMatch(candidate -> candidate.address().equals(address)))
                         .forEach(other -> warnings.add(DoctorFinding.AUTH_SHARED_ENDPOINT.of(
                                 arg("application", upstream.name()), arg("other", other.name()))));
                 if (TunnelAddress.is(address.getAddress()) || endpoint.child().isPresent()) {

@@ -119,7 +119,7 @@ public final class BackendChecks {
         }
         EndpointCheck.notAsked(
                         announced.applications().stream()
-                                .filter(one -> !one.protocol().usesTcp())
+                                .filter(application -> !application.protocol().usesTcp())
                                 .map(Application::name),
                         known)
                 .ifPresent(findings::add);

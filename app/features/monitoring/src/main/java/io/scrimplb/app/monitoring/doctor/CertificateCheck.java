@@ -29,8 +29,8 @@ final class CertificateCheck {
             return List.of(DoctorFinding.NO_CERTIFICATES.of());
         }
         if (certificates.stream()
-                .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED
-                        || one.problem().isPresent())) {
+                .anyMatch(certificate -> certificate.origin() == CertificateSource.SELF_SIGNED
+                        || certificate.problem().isPresent())) {
             // Report only the certificates that are still being ordered. Other certificate problems are already shown
             // elsewhere.
             return certificates.stream()

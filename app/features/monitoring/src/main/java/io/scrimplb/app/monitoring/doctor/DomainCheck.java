@@ -163,7 +163,7 @@ final class DomainCheck {
                 + (more > 0 ? " and " + more + " more" : "");
     }
 
-    private static boolean sameFamily(InetAddress one, InetAddress other) {
-        return one.getAddress().length == other.getAddress().length;
+    private static boolean sameFamily(InetAddress first, InetAddress other) {
+        return first.getAddress().length == other.getAddress().length;
     }
 }

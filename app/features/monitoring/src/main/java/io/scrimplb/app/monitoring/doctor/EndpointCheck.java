@@ -47,8 +47,11 @@ final class EndpointCheck {
         if (applications.isEmpty()) {
             return List.of(DoctorFinding.NO_APPLICATIONS.of());
         }
-        List<Problem> findings =
-                connect(applications.stream().filter(one -> !one.isUdp()).toList(), reported);
+        List<Problem> findings = connect(
+                applications.stream()
+                        .filter(application -> !application.isUdp())
+                        .toList(),
+                reported);
         notAsked(applications.stream().filter(ApplicationStatus::isUdp).map(ApplicationStatus::name), reported)
                 .ifPresent(findings::add);
         return findings;
@@ -106,7 +109,7 @@ final class EndpointCheck {
                             .filter(application -> application.endpoints().isEmpty())
                             .count();
             boolean held = applications.stream()
-                    .flatMap(one -> one.endpoints().stream())
+                    .flatMap(application -> application.endpoints().stream())
                     .anyMatch(EndpointStatus::isHeld);
             findings.add(
                     0,

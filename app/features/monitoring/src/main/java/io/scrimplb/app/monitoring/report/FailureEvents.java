@@ -74,8 +74,8 @@ public final class FailureEvents {
     void evaluate(TrafficSample sample, Map<String, TrafficStats> figures, Instant now) {
         // Forget removed applications. Their removal is reported by a separate event.
         conditions.keySet().retainAll(figures.keySet());
-        figures.forEach((name, of) -> {
-            Rates rates = Rates.of(of).unwanted(of.errorsPerSecond() == 0 ? Map.of() : sample.errors(name));
+        figures.forEach((name, stats) -> {
+            Rates rates = Rates.of(stats).unwanted(stats.errorsPerSecond() == 0 ? Map.of() : sample.errors(name));
             Condition condition = conditions.get(name);
             if (condition == null) {
                 if (rates.errors() < HighErrorRate.FEWEST) {

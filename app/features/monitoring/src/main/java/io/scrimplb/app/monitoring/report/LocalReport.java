@@ -147,9 +147,9 @@ public final class LocalReport {
                 : applications(status(), only::equals, Integer.MAX_VALUE);
     }
 
-    Stream<ApplicationEntry> applications(Status of, Predicate<String> wanted, int maxDomains) {
+    Stream<ApplicationEntry> applications(Status snapshot, Predicate<String> wanted, int maxDomains) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
-        List<ApplicationStatus> shown = of.applications().stream()
+        List<ApplicationStatus> shown = snapshot.applications().stream()
                 .filter(application -> wanted.test(application.name()))
                 .toList();
         // Looking up failure reasons is expensive, so skip it when all endpoints are serving.

@@ -146,10 +146,10 @@ public final class SavedHistory {
             return;
         }
         String text = HistoryFile.encode(out -> {
-            for (Map.Entry<String, Usage> one : served.entrySet()) {
+            for (Map.Entry<String, Usage> entry : served.entrySet()) {
                 if (out.beginEntry()) {
-                    out.writeUTF(one.getKey());
-                    for (long number : one.getValue().toArray()) {
+                    out.writeUTF(entry.getKey());
+                    for (long number : entry.getValue().toArray()) {
                         out.writeLong(number);
                     }
                 }

@@ -57,7 +57,7 @@ final class StatusChanges {
 
     private static <K, T> Map<K, T> by(List<T> all, Function<T, K> key) {
         Map<K, T> map = new HashMap<>();
-        all.forEach(one -> map.put(key.apply(one), one));
+        all.forEach(item -> map.put(key.apply(item), item));
         return map;
     }
 

@@ -81,8 +81,8 @@ public final class TrafficHistory {
                 (double) figures.inFlight()
             };
             for (long back = steps - 1; back >= 0; back--) {
-                for (TrafficSeries each : series) {
-                    each.add(epochSecond - back * STEP_SECONDS, numbers, figures.latencies());
+                for (TrafficSeries target : series) {
+                    target.add(epochSecond - back * STEP_SECONDS, numbers, figures.latencies());
                 }
             }
         }
@@ -184,16 +184,17 @@ public final class TrafficHistory {
         total.add(now, steps, Objects.requireNonNullElse(uncharted.remove(UsageLedger.TOTAL), Usage.NONE), recent);
         admit();
         applications.forEach((name, history) -> {
-            TrafficStats of = figures.get(name);
+            TrafficStats stats = figures.get(name);
             Usage served = uncharted.get(name);
-            history.idleSamples = served != null || (of != null && of.inFlight() > 0) ? 0 : history.idleSamples + 1;
-            if (of != null || served != null) {
-                history.add(now, steps, served == null ? Usage.NONE : served, of == null ? IDLE : of);
+            history.idleSamples =
+                    served != null || (stats != null && stats.inFlight() > 0) ? 0 : history.idleSamples + 1;
+            if (stats != null || served != null) {
+                history.add(now, steps, served == null ? Usage.NONE : served, stats == null ? IDLE : stats);
             }
-            if (of == null) {
+            if (stats == null) {
                 history.latency.gone();
             } else {
-                history.latency.add(of.latencies());
+                history.latency.add(stats.latencies());
                 sample.slowFrom(name, history.latency.slowNanos());
             }
         });
@@ -242,7 +243,7 @@ public final class TrafficHistory {
      */
     private Deque<String> expendable() {
         return applications.entrySet().stream()
-                .sorted(Comparator.comparingInt(one -> -one.getValue().idleSamples))
+                .sorted(Comparator.comparingInt(entry -> -entry.getValue().idleSamples))
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }

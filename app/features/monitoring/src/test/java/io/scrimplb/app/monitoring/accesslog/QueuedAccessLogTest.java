@@ -234,14 +234,14 @@ class QueuedAccessLogTest {
     @Test
     void linesOfSeveralThreadsAreCompleteAndInOrder() throws InterruptedException {
         int threads = 3;
-        int each = 10_000;
+        int perThread = 10_000;
         FakeTarget target = new FakeTarget();
         QueuedAccessLog log = new QueuedAccessLog(CombinedLineFormat::new, writer(target, new AtomicLong())).start();
         List<Thread> loops = new ArrayList<>();
         for (int t = 0; t < threads; t++) {
             String method = "T" + t;
             Thread loop = new Thread(() -> {
-                for (int i = 0; i < each; i++) {
+                for (int i = 0; i < perThread; i++) {
                     // Some lines are longer than a chunk.
                     String agent = i % 2_500 == 0 ? "a".repeat(LineQueue.CHUNK_BYTES) : "a";
                     log.write(Records.by(method, "/" + i, agent));
@@ -253,7 +253,7 @@ class QueuedAccessLogTest {
         for (Thread loop : loops) {
             loop.join();
         }
-        await().until(() -> target.text().lines().count() == threads * each);
+        await().until(() -> target.text().lines().count() == threads * perThread);
         log.close();
 
         assertThat(log.dropped()).isZero();
@@ -261,7 +261,7 @@ class QueuedAccessLogTest {
             String method = "\"T" + t + " ";
             assertThat(target.text().lines().filter(line -> line.contains(method)))
                     .extracting(line -> line.substring(line.indexOf(method), line.indexOf(" HTTP/1.1\" 200 4567 ")))
-                    .containsExactlyElementsOf(IntStream.range(0, each)
+                    .containsExactlyElementsOf(IntStream.range(0, perThread)
                             .mapToObj(i -> method + "/" + i)
                             .toList());
         }

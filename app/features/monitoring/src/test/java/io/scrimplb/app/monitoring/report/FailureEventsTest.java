@@ -36,7 +36,7 @@ final class FailureEventsTest {
 
     /** The same traffic to blog in each of some samples, which are four seconds apart. */
     private void serve(String balancer, int samples, int good, int bad) {
-        RequestCounters of = counters.computeIfAbsent(balancer, key -> {
+        RequestCounters requestCounters = counters.computeIfAbsent(balancer, key -> {
             RequestCounters made = new RequestCounters("blog", "443", 1);
             fleet.get(balancer).traffic.requests.add(made);
             ApplicationCounters usage = new ApplicationCounters("blog", 1);
@@ -46,7 +46,7 @@ final class FailureEventsTest {
         });
         for (int sample = 0; sample < samples; sample++) {
             for (int i = 0; i < good + bad; i++) {
-                of.finished(0, i < good ? 200 : 500, 1_000_000, nanos);
+                requestCounters.finished(0, i < good ? 200 : 500, 1_000_000, nanos);
             }
             fleet.get(balancer).clock.advance(STEP);
             fleet.get(balancer).history.sample(nanos);

@@ -274,9 +274,9 @@ final class FleetViewTest {
     }
 
     private JsonNode loadBalancer(String name) {
-        for (JsonNode one : read("lb-b", FleetPart.LOAD_BALANCERS, "").path("load-balancers")) {
-            if (one.path("name").asText().equals(name)) {
-                return one;
+        for (JsonNode entry : read("lb-b", FleetPart.LOAD_BALANCERS, "").path("load-balancers")) {
+            if (entry.path("name").asText().equals(name)) {
+                return entry;
             }
         }
         throw new AssertionError("there is no " + name);

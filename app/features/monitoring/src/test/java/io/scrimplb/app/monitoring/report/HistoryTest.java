@@ -37,15 +37,15 @@ final class HistoryTest {
     }
 
     private void requests(String balancer, String application, int count, int status, int millis) {
-        RequestCounters of = counters.computeIfAbsent(balancer + application, key -> {
+        RequestCounters requestCounters = counters.computeIfAbsent(balancer + application, key -> {
             RequestCounters made = new RequestCounters(application, "443", 1);
             fleet.get(balancer).traffic.requests.add(made);
             return made;
         });
         fleet.get(balancer).serve(application, count, status >= 500 ? count : 0, 100);
         for (int i = 0; i < count; i++) {
-            of.responded(0, millis * MILLISECOND, nanos);
-            of.finished(0, status, millis * MILLISECOND, nanos);
+            requestCounters.responded(0, millis * MILLISECOND, nanos);
+            requestCounters.finished(0, status, millis * MILLISECOND, nanos);
         }
     }
 

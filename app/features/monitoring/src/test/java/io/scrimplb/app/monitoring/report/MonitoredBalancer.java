@@ -83,7 +83,7 @@ final class MonitoredBalancer {
     /** Counts the usage of an application. Each request has one byte, and its response the others. */
     void serve(String application, int requests, int failed, int bytesEach) {
         ApplicationCounters counters = traffic.applications.stream()
-                .filter(one -> one.application().equals(application))
+                .filter(candidate -> candidate.application().equals(application))
                 .findFirst()
                 .orElseGet(() -> {
                     traffic.applications.add(new ApplicationCounters(application, 1));
@@ -108,14 +108,14 @@ final class MonitoredBalancer {
                 true,
                 1,
                 cluster.all().stream()
-                        .map(one -> new MemberStatus(
-                                one.id(),
-                                one.name(),
-                                one.name(),
+                        .map(peer -> new MemberStatus(
+                                peer.id(),
+                                peer.name(),
+                                peer.name(),
                                 Role.LOAD_BALANCER,
-                                AddressText.parse(one.name() + ":9999"),
+                                AddressText.parse(peer.name() + ":9999"),
                                 MemberStatus.Condition.PRESENT,
-                                one.equals(cluster.self()),
+                                peer.equals(cluster.self()),
                                 null))
                         .toList(),
                 applications,

@@ -101,8 +101,8 @@ final class OverviewTest {
 
     private Reply get(String name, Access role, Map<String, String> headers, String... parameters) throws IOException {
         Map<String, List<String>> query = Stream.of(parameters)
-                .map(one -> one.split("="))
-                .collect(Collectors.toMap(one -> one[0], one -> List.of(one[1])));
+                .map(parameter -> parameter.split("="))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> List.of(pair[1])));
         String path = "/api/v1/" + name;
         return Stream.concat(
                         new FleetResources(asked.view, overview, "now"::equals).all().stream(),

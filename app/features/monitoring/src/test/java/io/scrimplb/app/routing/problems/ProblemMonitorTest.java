@@ -192,7 +192,7 @@ final class ProblemMonitorTest {
                         "blog is down: Nothing is listening on web1:1. Hint: Start the application, or correct its port.",
                         "shop is down: web1:2 accepts connections but does not answer. Hint: Restart the application.");
         assertThat(judge().applications())
-                .map(one -> one.endpoints().get(0).serves())
+                .map(application -> application.endpoints().get(0).serves())
                 .containsExactly(false, false, true);
     }
 
@@ -245,7 +245,7 @@ final class ProblemMonitorTest {
                 null));
 
         assertThat(judge().problems())
-                .map(one -> one.severity() + " " + one.summary())
+                .map(problem -> problem.severity() + " " + problem.summary())
                 .containsExactly("ERROR The certificate a.test is missing", "WARNING There is no certificate");
     }
 
@@ -310,7 +310,8 @@ final class ProblemMonitorTest {
         offer("shop", "a", 2, Map.of());
         assertThat(sentences()).isEmpty();
         Instant forgotten = now.plus(Duration.ofMinutes(10));
-        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), forgotten));
+        applications.replaceAll(application ->
+                new ApplicationStatus(application.name(), "http", application.routes(), List.of(), forgotten));
         assertThat(causeCodes()).containsExactly("machine-away", "machine-away");
 
         applications.remove(1);
@@ -327,7 +328,8 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         assertThat(sentences()).isEmpty();
         absent.add("web1");
-        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
+        applications.replaceAll(
+                application -> new ApplicationStatus(application.name(), "http", application.routes(), List.of(), now));
         assertThat(sentences()).hasSize(1);
         applications.clear();
         assertThat(sentences()).singleElement().asString().endsWith("run 'scrimp revoke web1'.");
@@ -342,7 +344,8 @@ final class ProblemMonitorTest {
         offer("blog", "a", 1, Map.of());
         assertThat(sentences()).isEmpty();
         absent.add("web1");
-        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
+        applications.replaceAll(
+                application -> new ApplicationStatus(application.name(), "http", application.routes(), List.of(), now));
         assertThat(sentences()).hasSize(1);
 
         absent.clear();
@@ -397,8 +400,8 @@ final class ProblemMonitorTest {
         judge();
         System.out.println("FIGURE judging 5,000 applications: " + (System.nanoTime() - start) / 1_000 + " µs");
 
-        applications.forEach(one -> causes.put(
-                one.name() + ' ' + one.endpoints().get(0).address(),
+        applications.forEach(application -> causes.put(
+                application.name() + ' ' + application.endpoints().get(0).address(),
                 RoutingProblem.PORT_CLOSED.of(arg("endpoint", "port"))));
 
         assertThat(sentences())

@@ -164,12 +164,13 @@ class RolloutHistoryTest {
                     anyBackend().version,
                     decisions.stream().filter(earlier -> earlier.isOn(host)).toList());
             decisions.add(decision);
-            Map<Host, Integer> wipes = fleet.hosts.stream().collect(Collectors.toMap(one -> one, one -> one.wipes));
+            Map<Host, Integer> wipes =
+                    fleet.hosts.stream().collect(Collectors.toMap(machine -> machine, machine -> machine.wipes));
             var unused = site.at(host).decide(decision.action, decision.version).whenComplete((stored, refusal) -> {
                 decision.refused = refusal != null;
                 fleet.record("  " + (stored == null ? "refused" : stored.message()));
                 if (stored != null) {
-                    wipes.keySet().removeIf(one -> !stored.on().contains(one.name));
+                    wipes.keySet().removeIf(machine -> !stored.on().contains(machine.name));
                     decision.disks.putAll(wipes);
                     fleet.after(0, () -> checkAnswer(stored));
                 }
@@ -220,12 +221,12 @@ class RolloutHistoryTest {
             for (Backend backend : site.backends) {
                 String version = backend.version;
                 List<Decision> about = decisions.stream()
-                        .filter(one -> one.lifts(version) || one.rollsBack(version))
+                        .filter(decision -> decision.lifts(version) || decision.rollsBack(version))
                         .toList();
                 Set<Boolean> allowed = about.stream()
-                        .filter(one ->
-                                about.stream().noneMatch(later -> later.isDurable() && later.known.contains(one)))
-                        .map(one -> one.rollsBack(version))
+                        .filter(decision ->
+                                about.stream().noneMatch(later -> later.isDurable() && later.known.contains(decision)))
+                        .map(decision -> decision.rollsBack(version))
                         .collect(Collectors.toCollection(TreeSet::new));
                 if (about.stream().noneMatch(Decision::isDurable)) {
                     allowed.add(false);
@@ -238,7 +239,7 @@ class RolloutHistoryTest {
                         .isTrue();
             }
             List<Decision> accepted =
-                    decisions.stream().filter(one -> !one.refused).toList();
+                    decisions.stream().filter(decision -> !decision.refused).toList();
             for (Decision promotion : accepted) {
                 boolean unopposed = accepted.stream()
                         .allMatch(other -> other == promotion

@@ -305,7 +305,9 @@ final class SimulatedSite {
                         .filter(endpoint -> accepts(endpoint.address()))
                         .map(EndpointSpec::version)
                         .toList();
-                running.stream().filter(one -> !upstream.split().waits(one)).forEach(serving::add);
+                running.stream()
+                        .filter(version -> !upstream.split().waits(version))
+                        .forEach(serving::add);
                 for (SplitSpec.Group standIn : upstream.split().groups()) {
                     if (serving.isEmpty() && !upstream.split().servesElsewhere()) {
                         running.stream().filter(standIn.versions()::contains).forEach(serving::add);

@@ -169,9 +169,9 @@ public final class Sessions {
     }
 
     /** Compares two strings in constant time. */
-    private static boolean isSame(String one, String other) {
+    private static boolean isSame(String first, String other) {
         return MessageDigest.isEqual(
-                one.getBytes(StandardCharsets.ISO_8859_1), other.getBytes(StandardCharsets.ISO_8859_1));
+                first.getBytes(StandardCharsets.ISO_8859_1), other.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     private List<HeaderEdit> headers(User user) {

@@ -276,7 +276,7 @@ class ProviderTest {
                 all.add(begin(claims -> {}, found, InetAddress.getByName("192.0.2." + client)));
             }
             assertThat(all)
-                    .filteredOn(one -> !one.isDone())
+                    .filteredOn(future -> !future.isDone())
                     .as("each further client gets one place")
                     .hasSize(Math.min(client, 2) * Provider.MAX_WAITING_OF_CLIENT + Math.max(0, client - 2));
         }

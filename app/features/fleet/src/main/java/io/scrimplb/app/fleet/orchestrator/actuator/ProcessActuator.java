@@ -54,7 +54,7 @@ final class ProcessActuator implements Actuator {
     @Override
     public void remove(String name, long term) throws IOException {
         List<ProcessHandle> processes = ProcessHandle.allProcesses()
-                .filter(each -> isPartOf(each, name))
+                .filter(process -> isPartOf(process, name))
                 .toList();
         processes.forEach(ProcessHandle::destroy);
         try {

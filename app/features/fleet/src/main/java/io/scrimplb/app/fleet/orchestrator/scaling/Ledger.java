@@ -92,7 +92,7 @@ record Ledger(
     }
 
     List<Machine> machinesOf(String group) {
-        return machines.stream().filter(each -> each.group().equals(group)).toList();
+        return machines.stream().filter(known -> known.group().equals(group)).toList();
     }
 
     /** Returns a copy with the next version number and the given term. */
@@ -103,7 +103,7 @@ record Ledger(
     /** Returns a copy in which the machine has the given state, adding the machine if necessary. */
     Ledger with(Machine machine, State state) {
         Map<String, Machine> all = new LinkedHashMap<>();
-        machines.forEach(each -> all.put(each.name(), each));
+        machines.forEach(known -> all.put(known.name(), known));
         all.put(machine.name(), new Machine(machine.name(), machine.group(), state));
         return new Ledger(version, List.copyOf(all.values()), failures, balancers);
     }
@@ -111,14 +111,14 @@ record Ledger(
     /** Returns a copy that also contains the machines found only in {@code other}. */
     Ledger withMachinesOf(Ledger other) {
         Map<String, Machine> all = new LinkedHashMap<>();
-        machines.forEach(each -> all.put(each.name(), each));
-        other.machines.forEach(each -> all.putIfAbsent(each.name(), each));
+        machines.forEach(known -> all.put(known.name(), known));
+        other.machines.forEach(known -> all.putIfAbsent(known.name(), known));
         return new Ledger(version, all.values().stream().limit(MAX_MACHINES).toList(), failures, balancers);
     }
 
     Ledger without(Machine machine) {
         List<Machine> rest = new ArrayList<>(machines);
-        rest.removeIf(each -> each.name().equals(machine.name()));
+        rest.removeIf(known -> known.name().equals(machine.name()));
         return new Ledger(version, rest, failures, balancers);
     }
 

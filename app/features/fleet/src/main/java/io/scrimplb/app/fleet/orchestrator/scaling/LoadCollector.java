@@ -107,7 +107,7 @@ final class LoadCollector {
         status.members().forEach(member -> ids.put(member.handle(), member.id()));
         Map<String, Map<String, Boolean>> found = new HashMap<>();
         status.applications().stream()
-                .filter(each -> applications.contains(each.name()))
+                .filter(application -> applications.contains(application.name()))
                 .forEach(application -> {
                     Map<String, Boolean> fit = new HashMap<>();
                     for (EndpointStatus endpoint : application.endpoints()) {

@@ -126,7 +126,7 @@ public final class OrchestratorAgent {
 
     private long bytes() {
         return traffic.listeners().stream()
-                .mapToLong(each -> each.bytesIn() + each.bytesOut())
+                .mapToLong(listener -> listener.bytesIn() + listener.bytesOut())
                 .sum();
     }
 }

@@ -47,7 +47,7 @@ final class Providers {
     Scaler.Outcome call(Scaler.Call call, ClusterView view) {
         try {
             Group group = config.groups().stream()
-                    .filter(each -> each.name().equals(call.machine().group()))
+                    .filter(candidate -> candidate.name().equals(call.machine().group()))
                     .findFirst()
                     .orElseThrow();
             OrchestratorConfig.Provider provider = group.actuator().orElseThrow();

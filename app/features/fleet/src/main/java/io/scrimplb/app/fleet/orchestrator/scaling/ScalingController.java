@@ -76,13 +76,15 @@ final class ScalingController {
             if (store.obstacle().isPresent()) {
                 forget = false;
                 config.groups()
-                        .forEach(each -> watched.put(each.name(), Demand.of(each, snapshot.membersOf(each), snapshot)));
+                        .forEach(group ->
+                                watched.put(group.name(), Demand.of(group, snapshot.membersOf(group), snapshot)));
             }
             return Optional.empty();
         }
         if (held.version().term() != ledger.version().term()) {
             balancersSeen.clear();
-            config.groups().forEach(each -> scalers.put(each.name(), new Scaler(each, config.dryRun(), random, now)));
+            config.groups()
+                    .forEach(group -> scalers.put(group.name(), new Scaler(group, config.dryRun(), random, now)));
         }
         ledger = held;
         Optional<Scaler.Step> safe = pending.filter(step -> step.ledger().equals(held) || isUnsentOrder(step));
@@ -134,11 +136,11 @@ final class ScalingController {
         forget = false;
         seen.stream()
                 .sorted()
-                .filter(each -> known.size() < Ledger.MAX_BALANCERS)
+                .filter(balancer -> known.size() < Ledger.MAX_BALANCERS)
                 .forEach(known::add);
         for (Machine machine : ledger.machines()) {
             if (machine.state().compareTo(State.RUNNING) > 0) {
-                known.removeIf(each -> each.startsWith(machine.name() + "@"));
+                known.removeIf(balancer -> balancer.startsWith(machine.name() + "@"));
             }
         }
         long present = known.stream().filter(seen::contains).count();
@@ -147,8 +149,8 @@ final class ScalingController {
                 ? Optional.empty()
                 : Optional.of(
                         FleetProblem.ORCHESTRATOR_IN_MINORITY.of(arg("present", present), arg("known", known.size())));
-        balancersSeen.keySet().removeIf(each -> !most || seen.contains(each) || !known.contains(each));
-        known.removeIf(each -> now - balancersSeen.computeIfAbsent(each, absent -> now) > FORGET_MILLIS);
+        balancersSeen.keySet().removeIf(balancer -> !most || seen.contains(balancer) || !known.contains(balancer));
+        known.removeIf(balancer -> now - balancersSeen.computeIfAbsent(balancer, absent -> now) > FORGET_MILLIS);
         return known;
     }
 

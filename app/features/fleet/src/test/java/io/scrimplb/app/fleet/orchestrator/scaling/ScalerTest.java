@@ -136,7 +136,7 @@ class ScalerTest {
                 .containsExactly(
                         "machine-ordered: adds " + name + ": cpu is 90, above 70",
                         "machine-joined: " + name + " serves");
-        cpu.replaceAll((each, value) -> 90.0);
+        cpu.replaceAll((machine, value) -> 90.0);
         run(55);
         assertThat(calls).hasSize(1);
         run(10);
@@ -149,7 +149,7 @@ class ScalerTest {
     @Test
     void drainsAndStopsAMachineBeforeItIsRemovedAndLooksForItOnceMore() {
         String name = buyOne();
-        cpu.replaceAll((each, value) -> 10.0);
+        cpu.replaceAll((machine, value) -> 10.0);
         run(65);
         assertThat(ledger.machines().get(0).state()).isEqualTo(State.DRAINING);
         run(30);
@@ -164,7 +164,7 @@ class ScalerTest {
     @Test
     void keepsAMachineThatTheOthersWouldAskForAgain() {
         buyOne();
-        cpu.replaceAll((each, value) -> 40.0);
+        cpu.replaceAll((machine, value) -> 40.0);
         run(500);
         assertThat(events).hasSize(2);
     }

@@ -123,7 +123,7 @@ final class Simulation {
             case 0 -> node.alive = false;
             case 1 -> node.start();
             case 2 -> node.frozen = !node.frozen;
-            case 3 -> nodes.forEach(each -> each.side = random.nextInt(2));
+            case 3 -> nodes.forEach(peer -> peer.side = random.nextInt(2));
             case 4 -> node.deaf = !node.deaf;
             case 5 -> databaseUp = !databaseUp;
             case 6 -> {
