@@ -66,12 +66,6 @@ final class Admin {
         return HttpClientConnection.get(port, "127.0.0.1:" + port, path);
     }
 
-    /** Opens the stream of events, and returns the raw response. */
-    InputStream events() throws IOException {
-        String path = "/api/v1/events";
-        return getAtSocket(getAnonymously(path), path, "text/event-stream");
-    }
-
     private static InputStream getAtSocket(HttpClientConnection.Reply refusal, String path, String accept)
             throws IOException {
         Path socket = Path.of(URLDecoder.decode(refusal.headers().get(SOCKET_HEADER), StandardCharsets.UTF_8));

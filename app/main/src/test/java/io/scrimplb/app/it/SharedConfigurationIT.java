@@ -34,7 +34,7 @@ class SharedConfigurationIT {
         fabric = rig.closing(Fabric.createOrSkip());
         fabric.host("one", 1);
         fabric.host("two", 2);
-        Scrimp candidate = balancer("one");
+        Scrimp lb1 = balancer("one");
         balancer("two");
         together();
 
@@ -46,7 +46,7 @@ class SharedConfigurationIT {
                 .endsWith("\n412");
 
         // One of the two can still write, and the other one catches up.
-        candidate.kill();
+        lb1.kill();
         Waiting.until("two is alone", () -> present("two") == 1);
         assertThat(curl("two", "PUT", BLOG, "{\"max-in-flight\": 40}")).contains("saved on 1 of 2: ", " is away");
         balancer("one");

@@ -36,10 +36,6 @@ final class Site {
         this.directory = directory;
     }
 
-    Path directory() {
-        return directory;
-    }
-
     Path seedFile() {
         return directory.resolve("seeds.json");
     }

@@ -185,7 +185,7 @@ final class AdminHandler {
                     ? new RequestRefusedException(withSocketIfRefused(refusal.reply()))
                     : refusal;
         }
-        if (caller.equals(Caller.ANYBODY)) {
+        if (caller.equals(Caller.ANONYMOUS)) {
             throw missingToken(forwarded);
         }
         if (forwarded && caller.isAtSocket()) {
@@ -216,7 +216,7 @@ final class AdminHandler {
                         "anybody at " + ConnectionLimits.source(new InetSocketAddress(client, 0)),
                         Access.PUBLIC,
                         Claims.UNLIMITED)
-                : Caller.ANYBODY;
+                : Caller.ANONYMOUS;
     }
 
     private Map<String, String> headers(HttpRequest request, String path) {

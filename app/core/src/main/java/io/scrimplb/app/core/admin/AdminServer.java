@@ -101,7 +101,7 @@ public final class AdminServer implements AutoCloseable {
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
         ServerBootstrap bootstrap =
-                bootstrap(token, Caller.ANYBODY, settings.tokens(), guard).channel(NioServerSocketChannel.class);
+                bootstrap(token, Caller.ANONYMOUS, settings.tokens(), guard).channel(NioServerSocketChannel.class);
         ChannelFuture bound = bind(bootstrap, address);
         if (!bound.isSuccess()) {
             String reason = String.valueOf(bound.cause().getMessage());

@@ -37,7 +37,7 @@ final class Authentication {
      *
      * @param adminToken the token that grants full access, or null if none is configured
      * @param withoutToken the identity given to anonymous clients when {@code adminToken} is null. This is {@link
-     *     Caller#ANYBODY}, except at the Unix socket
+     *     Caller#ANONYMOUS}, except at the Unix socket
      * @param tokens verifies API tokens
      */
     Authentication(

@@ -15,7 +15,7 @@ import io.scrimplb.membership.CredentialRef;
  */
 public record Caller(String name, Access access, Claims claims, CredentialRef credential, boolean ownsProcess) {
     /** An unauthenticated client, which may use only public resources. */
-    static final Caller ANYBODY = new Caller("anybody", Access.PUBLIC, Claims.UNLIMITED);
+    static final Caller ANONYMOUS = new Caller("anybody", Access.PUBLIC, Claims.UNLIMITED);
     /** A client that sent the configured {@code admin-token}. */
     static final Caller ADMIN = new Caller(ApiToken.ADMIN, Access.OPERATE, Claims.UNLIMITED, CredentialRef.NONE, true);
 

@@ -54,7 +54,7 @@ public final class Terminal {
                 .redirectInput(ProcessBuilder.Redirect.INHERIT)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
         try {
             if (process.waitFor() != 0) {
                 throw new IOException("stty " + String.join(" ", arguments) + " failed");
@@ -63,6 +63,6 @@ public final class Terminal {
             Thread.currentThread().interrupt();
             throw new IOException("interrupted", e);
         }
-        return said;
+        return output;
     }
 }

@@ -28,7 +28,7 @@ public final class AddressWatcher implements AutoCloseable {
      * The poll interval while our address is stable. It can be long, because connection failures trigger an immediate
      * check through {@link #checkSoon}.
      */
-    private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration STABLE_INTERVAL = Duration.ofSeconds(10);
 
     private final AdvertisedAddress own;
     private final BooleanSupplier needed;
@@ -88,7 +88,7 @@ public final class AddressWatcher implements AutoCloseable {
         try {
             look();
         } finally {
-            next = worker.after(judges && own.isSettled() ? CALM_INTERVAL : INTERVAL, this::check);
+            next = worker.after(judges && own.isSettled() ? STABLE_INTERVAL : INTERVAL, this::check);
         }
     }
 

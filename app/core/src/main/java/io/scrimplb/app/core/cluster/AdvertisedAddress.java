@@ -16,7 +16,7 @@ public final class AdvertisedAddress {
      * How long to wait for a default route after losing our address. This keeps us from switching to a container
      * bridge's address during a brief network restart.
      */
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
     private final Predicate<InetAddress> usable;
     private final Predicate<InetAddress> onDefaultRoute;
@@ -94,8 +94,8 @@ public final class AdvertisedAddress {
             settled = byDefault;
             return Optional.empty();
         }
-        boolean patient = !here && (current.isLoopbackAddress() || nowNanos - goneNanos >= PATIENCE.toNanos());
-        if (!byDefault && !patient) {
+        boolean graceExpired = !here && (current.isLoopbackAddress() || nowNanos - goneNanos >= GRACE_PERIOD.toNanos());
+        if (!byDefault && !graceExpired) {
             return Optional.empty();
         }
         current = found.get();

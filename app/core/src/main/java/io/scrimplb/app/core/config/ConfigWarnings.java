@@ -12,7 +12,7 @@ import io.scrimplb.app.core.config.settings.SettingsSchema;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
-import io.scrimplb.app.model.application.LoginMisfit;
+import io.scrimplb.app.model.application.LoginMismatch;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
@@ -91,7 +91,7 @@ public final class ConfigWarnings {
                     .map(ApplicationSettings::filters)
                     .orElse(List.of());
             List<String> found =
-                    knowsLogins ? LoginMisfit.among(filters, application.domains(), logins) : loginsElsewhere(filters);
+                    knowsLogins ? LoginMismatch.among(filters, application.domains(), logins) : loginsElsewhere(filters);
             found.forEach(line -> lines.add("application " + application.name() + ": " + line));
         }
         return List.copyOf(lines);
@@ -149,7 +149,7 @@ public final class ConfigWarnings {
     private void checkLogins(List<LoginConfig> logins, Values owner, List<String> hosts) {
         for (Values entry : EverydaySchema.filterEntries(owner)) {
             if (entry.has(AuthSchema.AUTH)) {
-                LoginMisfit.among(FilterSchema.filters(entry), hosts, logins)
+                LoginMismatch.among(FilterSchema.filters(entry), hosts, logins)
                         .forEach(line -> warnings.add(entry.path() + ": " + line));
             }
         }

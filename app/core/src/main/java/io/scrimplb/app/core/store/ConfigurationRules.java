@@ -8,8 +8,6 @@ import java.util.List;
  * block.
  */
 public interface ConfigurationRules {
-    /** Accepts everything. */
-    ConfigurationRules NONE = candidate -> List.of();
 
     /**
      * Validates a whole configuration before a change is accepted.

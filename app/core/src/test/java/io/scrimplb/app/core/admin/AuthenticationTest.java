@@ -29,7 +29,7 @@ class AuthenticationTest {
     private final FailedLoginLimiter wrong = new FailedLoginLimiter(logLines::add, () -> time.toNanos());
 
     private Authentication authentication(@Nullable String adminToken, ApiTokenKey... keys) {
-        return new Authentication(adminToken, Caller.ANYBODY, () -> List.of(keys), wrong, () -> NOW);
+        return new Authentication(adminToken, Caller.ANONYMOUS, () -> List.of(keys), wrong, () -> NOW);
     }
 
     private static String token(Access access, Instant expires) {
@@ -67,8 +67,8 @@ class AuthenticationTest {
     @Test
     void withoutAnAdminTokenNobodyGetsAccess() throws Exception {
         Authentication open = authentication(null, KEY);
-        assertThat(open.identify(List.of(), client("127.0.0.1"))).isEqualTo(Caller.ANYBODY);
-        assertThat(caller(open, "whatever")).isEqualTo(Caller.ANYBODY);
+        assertThat(open.identify(List.of(), client("127.0.0.1"))).isEqualTo(Caller.ANONYMOUS);
+        assertThat(caller(open, "whatever")).isEqualTo(Caller.ANONYMOUS);
     }
 
     @Test

@@ -69,8 +69,8 @@ class ConnectionSlotsTest {
         "2001:db8:0:1::1, 2001:db8:0:2::1, false",
         "127.0.0.1, 192.0.2.1, false",
     })
-    void sourcesAreThisMachineIpv4AddressesAndIpv6Networks(String candidate, String other, boolean same) {
-        Object first = ConnectionLimits.source(new InetSocketAddress(candidate, 1));
+    void sourcesAreThisMachineIpv4AddressesAndIpv6Networks(String firstAddress, String other, boolean same) {
+        Object first = ConnectionLimits.source(new InetSocketAddress(firstAddress, 1));
         assertThat(first.equals(ConnectionLimits.source(new InetSocketAddress(other, 2))))
                 .isEqualTo(same);
     }

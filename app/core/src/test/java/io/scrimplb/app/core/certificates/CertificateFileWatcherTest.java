@@ -133,17 +133,17 @@ class CertificateFileWatcherTest {
 
     @Test
     void aDirectoryBehindAReplacedLinkIsReadAsInKubernetes() throws IOException {
-        Path lb1 = Files.createDirectory(directory.resolve("..one"));
-        Path lb2 = Files.createDirectory(directory.resolve("..two"));
-        first.write(lb1.resolve("tls.crt"), lb1.resolve("tls.key"));
-        second.write(lb2.resolve("tls.crt"), lb2.resolve("tls.key"));
-        Path data = Files.createSymbolicLink(directory.resolve("..data"), lb1.getFileName());
+        Path oldDirectory = Files.createDirectory(directory.resolve("..one"));
+        Path newDirectory = Files.createDirectory(directory.resolve("..two"));
+        first.write(oldDirectory.resolve("tls.crt"), oldDirectory.resolve("tls.key"));
+        second.write(newDirectory.resolve("tls.crt"), newDirectory.resolve("tls.key"));
+        Path data = Files.createSymbolicLink(directory.resolve("..data"), oldDirectory.getFileName());
         chain = Files.createSymbolicLink(directory.resolve("tls.crt"), Path.of("..data", "tls.crt"));
         key = Files.createSymbolicLink(directory.resolve("tls.key"), Path.of("..data", "tls.key"));
         follow();
         assertThat(leaf(registry.material())).contains(first.leaf());
 
-        Path fresh = Files.createSymbolicLink(directory.resolve("..data_tmp"), lb2.getFileName());
+        Path fresh = Files.createSymbolicLink(directory.resolve("..data_tmp"), newDirectory.getFileName());
         Files.move(fresh, data, StandardCopyOption.ATOMIC_MOVE);
         awaitLeaf(second.leaf());
     }

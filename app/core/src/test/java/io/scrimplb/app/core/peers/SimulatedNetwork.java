@@ -41,8 +41,6 @@ public final class SimulatedNetwork {
     private volatile Consumer<Message> tap = message -> {};
     private volatile Map<String, String> sides = Map.of();
     private volatile BiConsumer<String, Runnable> viewDelay = (id, view) -> view.run();
-    private volatile Set<String> suspected = Set.of();
-    private volatile boolean holding;
     private volatile Executor wire = Runnable::run;
 
     /** Adds a load balancer whose name is its id. Its features should have opened. */
@@ -81,12 +79,6 @@ public final class SimulatedNetwork {
         viewDelay = byId;
     }
 
-    /** The others suspect these load balancers, and no longer those of an earlier call. */
-    public void suspect(String... ids) {
-        suspected = Set.of(ids);
-        publishViews();
-    }
-
     /** Drops such messages from now on, without a change of the views. */
     public void lose(Predicate<Message> which) {
         lost = which;
@@ -102,21 +94,13 @@ public final class SimulatedNetwork {
         tap = observer;
     }
 
-    /** From now on, messages wait for {@link #deliver}. Otherwise they arrive at once, on the thread of a sender. */
-    public SimulatedNetwork holding() {
-        holding = true;
-        return this;
-    }
-
     /** Sends a message that a test has written. */
     public void send(Message message) {
         tap.accept(message);
         if (!lost.test(message)) {
             wire.execute(() -> {
                 inFlight.add(message);
-                if (!holding) {
-                    deliver();
-                }
+                deliver();
             });
         }
     }
@@ -161,9 +145,7 @@ public final class SimulatedNetwork {
         } finally {
             delivering.set(false);
         }
-        if (!holding) {
-            deliver();
-        }
+        deliver();
     }
 
     private void publishView(Node node) {
@@ -172,6 +154,6 @@ public final class SimulatedNetwork {
                 .map(Node::member)
                 .filter(other -> together(id, other.id()))
                 .toList();
-        node.peers().viewChanged(new ClusterView(node.member(), seen, suspected.contains(id) ? Set.of() : suspected));
+        node.peers().viewChanged(new ClusterView(node.member(), seen, Set.of()));
     }
 }

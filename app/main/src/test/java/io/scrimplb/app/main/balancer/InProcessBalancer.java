@@ -114,10 +114,6 @@ public final class InProcessBalancer implements AutoCloseable {
                         top, SECRET, ADMIN_TOKEN, directory.resolve("state"), keys));
     }
 
-    public LoadBalancer balancer() {
-        return running;
-    }
-
     /** Asks the admin address with the admin-token. @param line such as {@code GET /} */
     public Response admin(String line, String body) throws IOException {
         return admin(line, body, ADMIN_TOKEN);

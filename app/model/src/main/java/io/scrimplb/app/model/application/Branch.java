@@ -67,10 +67,6 @@ public record Branch(
         return name.substring(0, Math.min(name.length(), 63)) + "-" + id.substring(0, Math.min(id.length(), 12));
     }
 
-    /** Creates the branch of an application without access filters. */
-    public Branch(List<String> path, int endpoints, int weight, State state, boolean limited) {
-        this(path, endpoints, weight, state, limited, "");
-    }
 
     /** Returns why a parent refuses this branch, or empty if all components are within their ranges. */
     public Optional<String> fault() {

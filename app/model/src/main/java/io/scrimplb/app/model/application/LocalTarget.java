@@ -60,16 +60,6 @@ public sealed interface LocalTarget {
             index = List.copyOf(index);
         }
 
-        /** Creates a directory with empty {@code SiteRules}. */
-        public Directory(
-                Path dir,
-                List<String> index,
-                Optional<String> fallback,
-                boolean listing,
-                Optional<SocketAddress> php,
-                AllowedDirs allowed) {
-            this(dir, index, fallback, listing, php, allowed, SiteRules.NONE);
-        }
 
         @Override
         public String label() {

@@ -26,12 +26,12 @@ public final class ClientGate implements AutoCloseable {
      * Maximum time that clients have to wait for up-to-date routes. After that, they are served with the routes known
      * so far. Time during which the whole process is suspended does not count.
      */
-    private static final Duration LONGEST = Duration.ofSeconds(10);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     private static final Duration POLL = Duration.ofMillis(10);
     private static final Duration RENEWAL = Duration.ofSeconds(1);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(PauseDetector.PAUSE_MILLIS);
-    private static final long FOR_EVER_NANOS = Long.MAX_VALUE / 2;
+    private static final long FOREVER_NANOS = Long.MAX_VALUE / 2;
 
     private final Runnable accept;
     private final LongConsumer expireRoutesAt;
@@ -52,7 +52,7 @@ public final class ClientGate implements AutoCloseable {
      * To save a thread, polling is suspended while this load balancer has no peers. Running this task resumes polling.
      * Null while polling is active.
      */
-    private @Nullable Runnable resting;
+    private @Nullable Runnable resumePolling;
 
     /**
      * @param accept tells the proxy to accept connections
@@ -102,8 +102,8 @@ public final class ClientGate implements AutoCloseable {
     void viewChanged() {
         if (shared.getAsBoolean()) {
             worker.execute(() -> {
-                if (resting != null) {
-                    resting.run();
+                if (resumePolling != null) {
+                    resumePolling.run();
                 }
             });
         }
@@ -114,8 +114,8 @@ public final class ClientGate implements AutoCloseable {
         try {
             step(arrived, apply);
         } finally {
-            resting = waiting || expires || !inForce ? null : next;
-            if (resting == null) {
+            resumePolling = waiting || expires || !inForce ? null : next;
+            if (resumePolling == null) {
                 worker.after(waiting ? POLL : RENEWAL, next);
             }
         }
@@ -133,13 +133,13 @@ public final class ClientGate implements AutoCloseable {
             applied = apply.get();
         }
         inForce = applied != null && applied.isDone() && !applied.isCompletedExceptionally();
-        if (waiting && ((routesKnown && inForce) || now - waitingSince >= LONGEST.toNanos())) {
+        if (waiting && ((routesKnown && inForce) || now - waitingSince >= MAX_WAIT.toNanos())) {
             waiting = false;
             accept.run();
         }
         if (!waiting) {
             expires = shared.getAsBoolean();
-            expireRoutesAt.accept(now + (expires ? PAUSE_NANOS : FOR_EVER_NANOS));
+            expireRoutesAt.accept(now + (expires ? PAUSE_NANOS : FOREVER_NANOS));
         }
     }
 

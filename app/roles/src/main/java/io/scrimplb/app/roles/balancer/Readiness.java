@@ -52,11 +52,11 @@ public final class Readiness implements MembershipEvents, Feature {
     private final LongSupplier nanoTime;
     private final IsolationProblem problem = new IsolationProblem(this::whyIsolated, Clock.systemUTC());
     private volatile long startedNanos;
-    private volatile long askingSinceNanos;
+    private volatile long waitingSinceNanos;
     private volatile long servingSinceNanos;
     private volatile boolean replacing;
     private volatile boolean joined;
-    private volatile boolean metAnother;
+    private volatile boolean hasSeenPeer;
     private volatile boolean started;
     private volatile boolean settled;
     private volatile boolean certified;
@@ -103,7 +103,7 @@ public final class Readiness implements MembershipEvents, Feature {
     /** Called after all other features have started. */
     @Override
     public void start() {
-        beginToAsk();
+        restartAnnouncementWait();
         startedNanos = nanoTime.getAsLong();
         started = true;
         // A failure to find the cluster is reported as a problem only once it has lasted for a while. Call check() now
@@ -122,21 +122,21 @@ public final class Readiness implements MembershipEvents, Feature {
     @Override
     public void viewChanged(ClusterView view) {
         boolean hasAnother = view.members().size() > 1;
-        boolean firstOther = hasAnother && !metAnother;
+        boolean firstOther = hasAnother && !hasSeenPeer;
         if (!joined || (firstOther && !replacing)) {
-            beginToAsk();
+            restartAnnouncementWait();
         } else if (firstOther) {
             // We have just found other cluster members, which need time to announce their applications. Allow only a
             // few seconds, because the process that we are replacing will not wait long.
             servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
-        metAnother = metAnother || hasAnother;
+        hasSeenPeer = hasSeenPeer || hasAnother;
     }
 
-    private void beginToAsk() {
+    private void restartAnnouncementWait() {
         long now = nanoTime.getAsLong();
-        askingSinceNanos = now;
+        waitingSinceNanos = now;
         servingSinceNanos = now;
     }
 
@@ -170,7 +170,7 @@ public final class Readiness implements MembershipEvents, Feature {
         if (inNoCluster.getAsBoolean()) {
             // Restart the timeout for backends to announce their applications. They cannot reach us until we have
             // joined the cluster.
-            beginToAsk();
+            restartAnnouncementWait();
             return List.of("not in a cluster yet");
         }
         // Check for isolation first. An isolated load balancer knows no backends, so the later test "all backends have
@@ -181,7 +181,7 @@ public final class Readiness implements MembershipEvents, Feature {
             return List.of("no backend has announced an application, and " + isolated.get());
         }
         // Wait for announcements only at startup. A backend that joins later must not make the load balancer unready.
-        settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
+        settled = settled || answered.getAsBoolean() || hasWaitedLongEnough();
         if (!settled) {
             return List.of("waiting for the backends to announce their applications");
         }
@@ -197,7 +197,7 @@ public final class Readiness implements MembershipEvents, Feature {
         return obstacles.get();
     }
 
-    private boolean hasAskedLongEnough() {
+    private boolean hasWaitedLongEnough() {
         long now = nanoTime.getAsLong();
         if (serves.getAsBoolean()) {
             return now - servingSinceNanos > SETTLE_NANOS;
@@ -205,7 +205,7 @@ public final class Readiness implements MembershipEvents, Feature {
         // SETTLE_NANOS is measured from the moment the first application can be served. Until then, keep moving the
         // start time forward.
         servingSinceNanos = now;
-        return now - askingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
+        return now - waitingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
     }
 
     private long limit(long usualNanos) {

@@ -27,7 +27,7 @@ public final class DrainTracker {
      * Shutdown waits only five seconds for a drain that may never finish. For example, a load balancer may not answer,
      * or may have no other backend for the traffic.
      */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private List<Member> loadBalancers = List.of();
     private final Map<String, DrainProgress> answers = new HashMap<>();
@@ -146,12 +146,12 @@ public final class DrainTracker {
         while (true) {
             DrainStatus status = status();
             long waited = System.nanoTime() - start;
-            boolean patient = waited < PATIENCE_NANOS;
-            boolean goesOn = !patient && !tunnelled.getAsBoolean();
-            boolean finished = (status.unanswered().isEmpty() || !patient)
+            boolean inGracePeriod = waited < GRACE_NANOS;
+            boolean mayStopWaiting = !inGracePeriod && !tunnelled.getAsBoolean();
+            boolean finished = (status.unanswered().isEmpty() || !inGracePeriod)
                     && status.inFlight().keySet().stream()
-                            .allMatch(name -> status.needed().contains(name) && goesOn);
-            long left = Math.min(limit.toNanos() - waited, patient ? PATIENCE_NANOS - waited : Long.MAX_VALUE);
+                            .allMatch(name -> status.needed().contains(name) && mayStopWaiting);
+            long left = Math.min(limit.toNanos() - waited, inGracePeriod ? GRACE_NANOS - waited : Long.MAX_VALUE);
             if (finished || waited >= limit.toNanos()) {
                 return status;
             }

@@ -45,7 +45,7 @@ final class Mailbox {
         Announcement latest;
         MemberFacts facts;
         /** Whether a cluster view was posted after this announcement. */
-        boolean overtaken;
+        boolean followedByView;
 
         AnnouncementEvent(Member member, Announcement latest, MemberFacts facts) {
             this.member = member;
@@ -66,7 +66,7 @@ final class Mailbox {
         synchronized (lock) {
             // Later announcements must be processed after this membership change. Mark the queued announcements, so
             // that a later one cannot jump the queue by overwriting one of them.
-            announcements.values().forEach(event -> event.overtaken = true);
+            announcements.values().forEach(event -> event.followedByView = true);
             post(new ViewEvent(view));
         }
     }
@@ -78,7 +78,7 @@ final class Mailbox {
                 if (announcement.revision() < waiting.latest.revision()) {
                     return;
                 }
-                if (!waiting.overtaken) {
+                if (!waiting.followedByView) {
                     waiting.latest = announcement;
                     waiting.facts = facts;
                     return;

@@ -79,7 +79,7 @@ public final class ApplicationChecks implements AutoCloseable {
                 .filter(entry -> !held.contains(entry.getKey().name()))
                 .flatMap(entry -> LocalUpstream.of(entry.getKey(), entry.getValue()).stream())
                 .filter(upstream -> upstream.health().check().isPresent())
-                .map(ApplicationChecks::oftener)
+                .map(ApplicationChecks::withShorterInterval)
                 .toList();
         if (!closed && (checks != null || !checked.isEmpty())) {
             running().apply(checked);
@@ -152,7 +152,7 @@ public final class ApplicationChecks implements AutoCloseable {
         return first;
     }
 
-    private static UpstreamSpec oftener(UpstreamSpec upstream) {
+    private static UpstreamSpec withShorterInterval(UpstreamSpec upstream) {
         HealthSpec health = upstream.health();
         Optional<HealthCheckSpec> check = health.check()
                 .map(wanted -> wanted.interval().compareTo(MAX_INTERVAL) <= 0 ? wanted : wanted.every(MAX_INTERVAL));

@@ -238,12 +238,12 @@ final class ServedTargets implements LocalEndpoint.Finder {
          * Whether the last check found the application deliberately stopped or still starting. Errors are expected in
          * those states, so the target is not reported as failing while this is true.
          */
-        private volatile boolean excused;
+        private volatile boolean faultsIgnored;
 
         Target(String application, LocalTarget target) throws IOException {
             BooleanSupplier held = () -> isHeld.test(application);
             this.application = application;
-            this.excused = held.getAsBoolean();
+            this.faultsIgnored = held.getAsBoolean();
             this.port = new LocalPort(application, portServer);
             this.ofPaths = new ApplicationProblem(application, held);
             this.endpoint = target instanceof LocalTarget.Directory directory
@@ -298,7 +298,7 @@ final class ServedTargets implements LocalEndpoint.Finder {
                 Optional<Problem> fault = endpoint.checkPaths();
                 fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
                 faulty = fault.isPresent();
-                excused = held;
+                faultsIgnored = held;
             } finally {
                 checking.release();
                 updatePortAndCheckAfter(endpoint.hasStopped() ? STOPPED_INTERVAL : CHECK_INTERVAL);
@@ -306,7 +306,7 @@ final class ServedTargets implements LocalEndpoint.Finder {
         }
 
         boolean isFailing() {
-            return !excused && (faulty || endpoint.isFailing());
+            return !faultsIgnored && (faulty || endpoint.isFailing());
         }
 
         Optional<Problem> problem() {

@@ -5,7 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
-import io.scrimplb.app.model.application.LoginMisfit;
+import io.scrimplb.app.model.application.LoginMismatch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -77,28 +77,28 @@ final class AuthBinding {
 
     private Optional<LoginConfig> usableLogin(String name, FilterSpec filter, AuthSpec auth) {
         List<String> affected = AuthSpec.hostsOf(filter, hosts);
-        Optional<LoginMisfit> misfit = LoginMisfit.of(auth, login(auth));
-        if (misfit.isPresent()) {
-            report(name, affected, misfit.get());
+        Optional<LoginMismatch> mismatch = LoginMismatch.of(auth, login(auth));
+        if (mismatch.isPresent()) {
+            report(name, affected, mismatch.get());
             return Optional.empty();
         }
         LoginConfig login = login(auth).orElseThrow();
-        report(name, affected.stream().filter(host -> !login.covers(host)).toList(), LoginMisfit.outside(login));
+        report(name, affected.stream().filter(host -> !login.covers(host)).toList(), LoginMismatch.outside(login));
         return Optional.of(login);
     }
 
     /** Reports that an application's login service does not work for the given hosts, if there are any. */
-    private void report(String name, List<String> affected, LoginMisfit misfit) {
+    private void report(String name, List<String> affected, LoginMismatch mismatch) {
         if (!affected.isEmpty()) {
             findings.add(
                     application,
                     RegistryProblem.AUTH_LOGIN_UNUSABLE.about(
                             name,
-                            arg("error", misfit.fault()),
+                            arg("error", mismatch.fault()),
                             arg(
                                     "domains",
                                     Findings.listed(affected.stream().sorted().toList())),
-                            arg("remedy", misfit.remedy())));
+                            arg("remedy", mismatch.remedy())));
         }
     }
 

@@ -38,15 +38,6 @@ public record ClaimPolicy(
         allowedDomains = List.copyOf(allowedDomains);
     }
 
-    /** Creates a policy without a domain for the console. */
-    public ClaimPolicy(
-            List<PortRange> allowedListenPorts,
-            List<String> allowedDomains,
-            int defaultListenPort,
-            ApplicationDefaults defaults,
-            ListenerTlsPolicy tls) {
-        this(allowedListenPorts, allowedDomains, defaultListenPort, defaults, tls, Optional.empty());
-    }
 
     /** Returns the settings that the operator has configured for an application, or empty if they cannot be read. */
     Optional<ApplicationSettings> operatorSettings(String application) {

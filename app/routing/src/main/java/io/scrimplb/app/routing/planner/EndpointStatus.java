@@ -58,21 +58,7 @@ public record EndpointStatus(
     /** Shown instead of an address if a {@code respond} filter answers all of the application's requests. */
     public static final String RESPONDS = "respond";
 
-    public EndpointStatus(
-            String member,
-            String address,
-            int weight,
-            @Nullable String version,
-            boolean suspected,
-            int inFlight,
-            Map<EndpointFact, Instant> facts) {
-        this(member, address, weight, version, suspected, inFlight, facts, "");
-    }
 
-    /** Creates a status without the in-flight count and conditions that the proxy supplies. */
-    public EndpointStatus(String member, String address, int weight, @Nullable String version, boolean suspected) {
-        this(member, address, weight, version, suspected, 0, Map.of());
-    }
 
     /**
      * Returns whether the endpoint is only paused, for a deploy or because it is asleep, and is expected to serve

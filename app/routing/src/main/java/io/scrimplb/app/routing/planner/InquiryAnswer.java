@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Answers the questions that {@code scrimp add} and {@code scrimp remove} ask on the machine of a source. */
-public record InquiryAnswer(Plan plan, Source asker) {
+public record InquiryAnswer(Plan plan, Source requester) {
 
     /**
      * Returns why an application cannot be added, or an empty list.
@@ -82,7 +82,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
                 new InetSocketAddress(plan.settings().policy().forwarding().listenAddress(), listenPort);
         return wanted.host() == null
                 && wanted.hasPort()
-                && asker.facts()
+                && requester.facts()
                         .address()
                         .filter(host -> plan.settings()
                                 .addresses()
@@ -107,7 +107,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
                         && Objects.equals(
                                 known.options().settings(), wanted.options().settings()));
         // A shared document is in effect before anybody asks, and may have inherited settings from the file.
-        if (!arrived && asker.kind() != Source.Kind.STATIC) {
+        if (!arrived && requester.kind() != Source.Kind.STATIC) {
             return new Placement(number, Placement.State.FREE, List.of(), List.of());
         }
         List<String> notes =
@@ -136,7 +136,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
         }
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
         if (plan.stateOf(own) != AdminState.ENABLED) {
-            notes.add(MemberStatus.operatorDrainReminder(name, asker.machine()));
+            notes.add(MemberStatus.operatorDrainReminder(name, requester.machine()));
         }
 
         List<Route> routes = new ArrayList<>(
@@ -182,7 +182,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
             boolean named = name.equals(nameOrUrl)
                     || hasUrl(route, nameOrUrl)
                     || heldBack.stream().anyMatch(other -> Guards.overlap(route, other));
-            if (named && asker.allows(route) && (!asker.isLimited() || guards.isSetOnlyBy(route, asker))) {
+            if (named && requester.allows(route) && (!requester.isLimited() || guards.isSetOnlyBy(route, requester))) {
                 guards.remove(route, name);
             }
         });
@@ -200,10 +200,10 @@ public record InquiryAnswer(Plan plan, Source asker) {
     }
 
     private Stream<Problem> problems(Plan in, String name) {
-        return in.findings().of(asker.handle()).stream()
+        return in.findings().of(requester.handle()).stream()
                 .filter(problem -> problem.subject().name().equals(name))
                 .map(problem ->
-                        problem.withArguments(value -> value.equals(asker.handle()) ? asker.displayName() : value));
+                        problem.withArguments(value -> value.equals(requester.handle()) ? requester.displayName() : value));
     }
 
     private Stream<Candidate> own(List<Candidate> candidates, String name) {
@@ -213,7 +213,7 @@ public record InquiryAnswer(Plan plan, Source asker) {
     /** Returns whether a command on the asker's machine writes this definition of the named application. */
     public boolean isOwn(Definition definition, String name) {
         Application application = definition.application();
-        return definition.source().handle().equals(asker.handle())
+        return definition.source().handle().equals(requester.handle())
                 && application.name().equals(name)
                 && !application.isContainer();
     }

@@ -31,11 +31,6 @@ public record RegistryPolicy(
         forbiddenEndpoints = Set.copyOf(forbiddenEndpoints);
     }
 
-    /** Creates a policy with an empty shared configuration. */
-    public RegistryPolicy(
-            ClaimPolicy claims, Retention retention, Forwarding forwarding, Set<InetSocketAddress> forbiddenEndpoints) {
-        this(claims, retention, forwarding, forbiddenEndpoints, SharedConfig.EMPTY);
-    }
 
     /**
      * How long to remember backends that have left the cluster. Their applications may still be running and able to
@@ -54,10 +49,10 @@ public record RegistryPolicy(
         /**
          * Returns how long the load balancer keeps a backend's endpoints after the backend has left the cluster.
          *
-         * @param saidGoodbye whether the backend announced its shutdown, as opposed to disappearing
+         * @param announcedShutdown whether the backend announced its shutdown, as opposed to disappearing
          */
-        public Duration afterLeaving(boolean saidGoodbye) {
-            return saidGoodbye ? restart : away;
+        public Duration afterLeaving(boolean announcedShutdown) {
+            return announcedShutdown ? restart : away;
         }
     }
 
@@ -95,10 +90,5 @@ public record RegistryPolicy(
                     identityProxies);
         }
 
-        /** Creates settings without logins or a name server. */
-        public Forwarding(
-                InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
-            this(listenAddress, limits, timeouts, trustedProxies, List.of(), List.of(), Optional.empty());
-        }
     }
 }

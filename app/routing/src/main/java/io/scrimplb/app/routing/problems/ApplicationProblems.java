@@ -5,7 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
+import io.scrimplb.app.routing.problems.EndpointFindings.Assessment;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.time.Duration;
@@ -84,7 +84,7 @@ final class ApplicationProblems {
      *
      * @param listed problems that other components report for the application, which may explain why it is down
      */
-    List<Problem> of(ApplicationStatus application, List<Judged> endpoints, List<Problem> listed, Machines machines) {
+    List<Problem> of(ApplicationStatus application, List<Assessment> endpoints, List<Problem> listed, Machines machines) {
         String name = application.name();
         if (!endpoints.isEmpty() && !lost.isEmpty()) {
             lost.remove(name);
@@ -92,7 +92,7 @@ final class ApplicationProblems {
         boolean quiet = listed.isEmpty()
                 && !endpoints.isEmpty()
                 && application.rollout().plan().versions().isEmpty();
-        for (Judged judged : endpoints) {
+        for (Assessment judged : endpoints) {
             quiet &= works(judged) && judged.notes().isEmpty();
         }
         if (quiet) {
@@ -104,7 +104,7 @@ final class ApplicationProblems {
                 .flatMap(judged -> judged.notes().stream())
                 .limit(MAX_NAMED)
                 .forEach(found::add);
-        List<Judged> failing = endpoints.stream()
+        List<Assessment> failing = endpoints.stream()
                 .filter(judged -> !judged.cause().isEmpty())
                 .limit(MAX_NAMED)
                 .toList();
@@ -126,7 +126,7 @@ final class ApplicationProblems {
                             .withSince(why.since())));
             found.addAll(explained);
         } else if (served) {
-            for (Judged judged : failing) {
+            for (Assessment judged : failing) {
                 String label = judged.endpoint().label();
                 found.add(RoutingProblem.APPLICATION_DEGRADED
                         .about(name, arg("endpoint", label))
@@ -153,7 +153,7 @@ final class ApplicationProblems {
             found.add(down(name, explained.isEmpty() ? List.of(withoutEndpoint(name, missed, machines)) : explained));
         } else {
             endpoints.stream()
-                    .map(Judged::endpoint)
+                    .map(Assessment::endpoint)
                     .filter(EndpointFindings::isOutOfService)
                     .findFirst()
                     .ifPresent(judged -> found.add(down(
@@ -165,7 +165,7 @@ final class ApplicationProblems {
         return found;
     }
 
-    private static boolean works(Judged judged) {
+    private static boolean works(Assessment judged) {
         return judged.cause().isEmpty()
                 && !EndpointFindings.isOutOfService(judged.endpoint())
                 && !judged.endpoint().facts().containsKey(EndpointFact.WAITING);

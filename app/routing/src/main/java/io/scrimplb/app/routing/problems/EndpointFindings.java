@@ -54,7 +54,7 @@ final class EndpointFindings {
      * @param cause the cause of the failure; empty if the endpoint works or was stopped on purpose
      * @param notes the application's other problems, as reported by the endpoint's backend
      */
-    record Judged(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
+    record Assessment(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
 
     /** The cause of an endpoint's failure, and when the endpoint was first and last seen failing. */
     record Failure(Problem cause, Instant since, Instant lastSeen) {}
@@ -83,7 +83,7 @@ final class EndpointFindings {
         all.forEach(member -> members.put(member.handle(), member));
     }
 
-    Judged judge(ApplicationStatus status, EndpointStatus endpoint) {
+    Assessment judge(ApplicationStatus status, EndpointStatus endpoint) {
         String application = status.name();
         MemberStatus member = members.get(endpoint.member());
         MemberProblems report = member == null ? MemberProblems.NONE : reported.of(member);
@@ -100,15 +100,15 @@ final class EndpointFindings {
                 placed.add(Map.entry(endpoint.member(), entry));
                 if (entry.endpoint().isEmpty()) {
                     notes = new ArrayList<>(notes);
-                    notes.add(reported.ofEndpoint(member, entry, application, named.label()));
+                    notes.add(reported.ofEndpoint(member, entry, named.label()));
                 } else if (entry.endpoint()
                         .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
-                    silent = reported.ofEndpoint(member, entry, application, named.label());
+                    silent = reported.ofEndpoint(member, entry, named.label());
                 }
             }
         }
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
-            return new Judged(named, Optional.empty(), notes);
+            return new Assessment(named, Optional.empty(), notes);
         }
         boolean unfit = isUnfit(endpoint);
         boolean away = member != null && member.condition() == MemberStatus.Condition.AWAY;
@@ -139,7 +139,7 @@ final class EndpointFindings {
             if (last != null && now.isBefore(last.lastSeen().plus(FAILURE_RETENTION))) {
                 return failing(application, named, last.cause(), last.lastSeen(), notes);
             }
-            return new Judged(named, Optional.empty(), notes);
+            return new Assessment(named, Optional.empty(), notes);
         }
         if (member != null && EndpointProblems.isUnreachable(cause)) {
             cause = reported.nat(member).orElse(cause);
@@ -147,7 +147,7 @@ final class EndpointFindings {
         return failing(application, named, cause, now, notes);
     }
 
-    private Judged failing(
+    private Assessment failing(
             String application, EndpointStatus endpoint, Problem cause, Instant lastSeen, List<Problem> notes) {
         String key = key(application, endpoint);
         Failure last = before.get(key);
@@ -155,7 +155,7 @@ final class EndpointFindings {
         failures.put(key, new Failure(cause, since, lastSeen));
         Problem located =
                 cause.withArgument(EndpointProblems.ENDPOINT, endpoint.label()).withEndpoint(endpoint.address());
-        return new Judged(isUnfit(endpoint) ? endpoint : endpoint.silentSince(since), Optional.of(located), notes);
+        return new Assessment(isUnfit(endpoint) ? endpoint : endpoint.silentSince(since), Optional.of(located), notes);
     }
 
     private static String key(String application, EndpointStatus endpoint) {
@@ -197,18 +197,18 @@ final class EndpointFindings {
      * We trust such a report only from a machine that runs the application. Other problems are returned
      * unchanged.
      *
-     * @param said the subject named in the member's report
+     * @param reportedSubject the subject named in the member's report
      */
-    Problem placeFile(MemberStatus member, Subject said, Problem problem) {
-        boolean offered = said.kind().equals(Subject.APPLICATION_FILE)
-                && !said.name().isEmpty()
+    Problem placeFile(MemberStatus member, Subject reportedSubject, Problem problem) {
+        boolean offered = reportedSubject.kind().equals(Subject.APPLICATION_FILE)
+                && !reportedSubject.name().isEmpty()
                 && applications.stream()
-                        .filter(application -> application.name().equals(said.name()))
+                        .filter(application -> application.name().equals(reportedSubject.name()))
                         .flatMap(application -> application.endpoints().stream())
                         .anyMatch(endpoint -> endpoint.member().equals(member.handle()));
         // Add the host name to the problem's key, so that identical errors on two machines remain separate problems.
         return offered
-                ? problem.withSubject(Subject.application(said.name())).withKey(problem.key() + ' ' + member.host())
+                ? problem.withSubject(Subject.application(reportedSubject.name())).withKey(problem.key() + ' ' + member.host())
                 : problem;
     }
 

@@ -13,7 +13,7 @@ import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
-import io.scrimplb.app.routing.problems.EndpointFindings.Judged;
+import io.scrimplb.app.routing.problems.EndpointFindings.Assessment;
 import io.scrimplb.app.routing.traffic.HighErrorRate;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.MemberProblems;
@@ -112,13 +112,13 @@ public final class ProblemMonitor {
                         : watch(application, endpoint, watched, tried),
                 failures,
                 now);
-        Map<String, List<Judged>> endpoints = new HashMap<>();
+        Map<String, List<Assessment>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
         for (ApplicationStatus application : state.applications()) {
-            List<Judged> own = new ArrayList<>(application.endpoints().size());
+            List<Assessment> own = new ArrayList<>(application.endpoints().size());
             List<EndpointStatus> shown = new ArrayList<>(application.endpoints().size());
             for (EndpointStatus endpoint : application.endpoints()) {
-                Judged result = findings.judge(application, withLocalTarget(endpoint));
+                Assessment result = findings.judge(application, withLocalTarget(endpoint));
                 own.add(result);
                 shown.add(result.endpoint());
             }
@@ -233,9 +233,9 @@ public final class ProblemMonitor {
      * Returns whether to omit a machine's problem from the top-level list. For example, the reason for an application's
      * outage is shown under that outage instead.
      */
-    private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Judged>> endpoints) {
+    private boolean isOnlyACause(Problem problem, String machine, Map<String, List<Assessment>> endpoints) {
         String application = problem.argument(Problem.APPLICATION);
-        List<Judged> offered = endpoints.get(application);
+        List<Assessment> offered = endpoints.get(application);
         return (offered != null
                         && offered.isEmpty()
                         && problem.isError()
@@ -277,7 +277,7 @@ public final class ProblemMonitor {
             State state,
             String ownMachine,
             EndpointFindings findings,
-            Map<String, List<Judged>> endpoints,
+            Map<String, List<Assessment>> endpoints,
             List<Problem> to) {
         for (MemberStatus member : state.members()) {
             boolean backend = member.role() == Role.BACKEND;
@@ -318,7 +318,7 @@ public final class ProblemMonitor {
     private void ofApplications(
             State state,
             List<ApplicationStatus> judged,
-            Map<String, List<Judged>> endpoints,
+            Map<String, List<Assessment>> endpoints,
             Map<String, List<Problem>> listed,
             Instant now,
             List<Problem> to) {

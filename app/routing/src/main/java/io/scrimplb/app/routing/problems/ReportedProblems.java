@@ -172,7 +172,7 @@ public final class ReportedProblems implements AnnouncementEvents {
     /**
      * Converts a member's report about one of its endpoints to a problem.
      */
-    Problem ofEndpoint(MemberStatus member, MemberProblems.Entry entry, String application, String label) {
+    Problem ofEndpoint(MemberStatus member, MemberProblems.Entry entry, String label) {
         Problem problem = toProblem(member, entry).withArgument(EndpointProblems.ENDPOINT, label);
         // Only the load balancer may decide an application's state, such as "down". If the backend's report implies a
         // state, wrap the report in a generic problem.

@@ -503,7 +503,7 @@ public final class Registry {
         return answerTo(member).map(toMember -> {
             Announcement read = AnnouncementCodec.decode(
                     new MemberDocument(0, inquiry.definition()),
-                    toMember.asker().claims());
+                    toMember.requester().claims());
             if (read.applications().isEmpty() || !read.refusals().isEmpty()) {
                 return new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), read.refusals());
             }
@@ -535,7 +535,7 @@ public final class Registry {
         Application saved = wanted.at(Application.NO_PORT, NamedEndpoint.of(wanted.name(), null))
                 .withOrigin(new Origin(wanted.origin().kind(), origin.id(), Long.MAX_VALUE));
         definitions.removeAll(replaced);
-        definitions.add(new Definition(saved, answer.asker()));
+        definitions.add(new Definition(saved, answer.requester()));
         return planFor(definitions);
     }
 

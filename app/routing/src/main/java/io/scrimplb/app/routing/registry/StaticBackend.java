@@ -15,8 +15,4 @@ public record StaticBackend(Application application, List<InetSocketAddress> add
     public StaticBackend {
         addresses = List.copyOf(addresses);
     }
-
-    public String name() {
-        return application.name();
-    }
 }

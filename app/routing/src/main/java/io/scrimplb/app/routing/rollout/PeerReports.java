@@ -25,7 +25,7 @@ final class PeerReports {
      * How long to delay a failover to another version, so that the other load balancers can check whether the current
      * version is really down. Client requests are queued in the meantime.
      */
-    static final Duration DOUBT = Duration.ofSeconds(2);
+    static final Duration CONFIRMATION_DELAY = Duration.ofSeconds(2);
 
     /** Interval at which this load balancer probes the application to verify an outage that a peer reports. */
     private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
@@ -56,7 +56,7 @@ final class PeerReports {
 
     Summary summary() {
         boolean answering = isReported(Reach.ANSWERING);
-        boolean asked = stoppedFor.compareTo(DOUBT) >= 0;
+        boolean asked = stoppedFor.compareTo(CONFIRMATION_DELAY) >= 0;
         return new Summary(
                 reports.values().stream().map(Report::serving).toList(),
                 asked && answering,
@@ -89,9 +89,9 @@ final class PeerReports {
         reports.values().removeIf(report -> report.age().compareTo(LIFETIME) >= 0);
         // Track whether the application responds only if other load balancers need to know. They need this to confirm
         // an outage, or to decide on a failover to another version.
-        boolean matters = isReported(Reach.STOPPED)
+        boolean relevant = isReported(Reach.STOPPED)
                 || (!reports.isEmpty() && !plan.split().groups().isEmpty());
-        List<ApplicationVersion> serving = matters ? plan.serving() : List.of();
+        List<ApplicationVersion> serving = relevant ? plan.serving() : List.of();
         boolean before = stopped;
         stopped = !serving.isEmpty() && serving.stream().allMatch(version -> traffic.hasStopped(application, version));
         long now = serving.stream()
@@ -120,7 +120,7 @@ final class PeerReports {
      * Returns whether a peer disagrees with us about whether the application is down. While one does, the caller
      * resends our report on every tick, in case the peer has missed it.
      */
-    boolean isInDoubt() {
+    boolean isStopUnconfirmed() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);
     }
 

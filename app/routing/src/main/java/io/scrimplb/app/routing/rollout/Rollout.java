@@ -39,7 +39,7 @@ final class Rollout {
      * How long traffic has been going to a version that was chosen provisionally, either as a guess or in a failover.
      * The choice becomes permanent once it has lasted long enough.
      */
-    private Duration unsure = Duration.ZERO;
+    private Duration unconfirmedFor = Duration.ZERO;
 
     /** How long the canary has had no endpoints. After a long absence ({@code FORGET}), its rollout starts over. */
     private Duration canaryMissing = Duration.ZERO;
@@ -100,7 +100,7 @@ final class Rollout {
         snapshot = next;
         confirmed |= snapshot.isOffered(state().current());
         if (plan().current().equals(state().current()) && !state().isGuess()) {
-            unsure = Duration.ZERO;
+            unconfirmedFor = Duration.ZERO;
         }
         news |= changed;
         return changed;
@@ -121,13 +121,13 @@ final class Rollout {
         }
         Reach before = reports.here();
         changeReports(() -> reports.tick(elapsed, application, plan(), traffic));
-        news |= before != reports.here() || reports.isInDoubt();
-        if (isUnsure()) {
-            unsure = unsure.plus(elapsed);
+        news |= before != reports.here() || reports.isStopUnconfirmed();
+        if (needsConfirmation()) {
+            unconfirmedFor = unconfirmedFor.plus(elapsed);
             // Traffic is going to a version that we chose only provisionally, for example in a failover. Make the
             // choice permanent after 15 seconds, or after ten minutes for a version that is on hold.
             boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
-            if (unsure.compareTo(held ? FORGET : GRACE) >= 0) {
+            if (unconfirmedFor.compareTo(held ? FORGET : GRACE) >= 0) {
                 change(state().takenOverBy(plan().current(), now));
             }
         }
@@ -142,7 +142,7 @@ final class Rollout {
         }
     }
 
-    private boolean isUnsure() {
+    private boolean needsConfirmation() {
         return !snapshot.offered().isEmpty()
                 && (state().isGuess() || !plan().current().equals(state().current()));
     }
@@ -241,9 +241,9 @@ final class Rollout {
                     && runs(loser.version());
             return overruled ? new Choice(loser.version(), winner.at() + 1, loser.since()) : winner;
         }
-        boolean uninformed = !other.version().equals(own.version())
+        boolean peerIsBehind = !other.version().equals(own.version())
                 && servedFor.minus(TICK_ERROR).compareTo(otherKnownFor) >= 0;
-        if (better && uninformed && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
+        if (better && peerIsBehind && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
             // Our version was already serving before the peer chose a different one, so ours should win. The earliest
             // timestamp wins such a conflict, so set ours just before the peer's.
             news = true;

@@ -65,7 +65,7 @@ final class RolloutPlanner {
         ApplicationVersion current = all.values().stream()
                 .map(OfferedVersion::version)
                 .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
-                .min(heirs(state, before, servedElsewhere))
+                .min(successorOrder(state, before, servedElsewhere))
                 .orElse(state.current());
         RolloutPlanner planner = new RolloutPlanner(state, current);
         all.values().stream()
@@ -116,7 +116,7 @@ final class RolloutPlanner {
      * Ranks the candidates for the application's current version, best first. Versions that already get requests are
      * preferred.
      */
-    private static Comparator<ApplicationVersion> heirs(
+    private static Comparator<ApplicationVersion> successorOrder(
             RolloutState state, RolloutPlan before, Set<ApplicationVersion> servedElsewhere) {
         Set<ApplicationVersion> served = new HashSet<>(before.serving());
         // Favor our current version only if no other load balancer serves a different one. Load balancers that each

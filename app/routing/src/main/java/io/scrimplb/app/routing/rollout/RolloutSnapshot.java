@@ -58,8 +58,8 @@ public record RolloutSnapshot(
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(offer -> all.add(offer.version()));
             peers.serving().forEach(all::addAll);
-            boolean sure = input.settled() && !input.asking() && all.size() == 1;
-            long since = sure ? input.now().toEpochMilli() : RolloutState.GUESSED;
+            boolean certain = input.settled() && !input.asking() && all.size() == 1;
+            long since = certain ? input.now().toEpochMilli() : RolloutState.GUESSED;
             next = state.with(new Choice(all.first(), state.choice().at(), since));
         }
         return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.asking());

@@ -85,7 +85,7 @@ public final class Rollouts {
          *
          * @param listener may run on any thread and must not block
          */
-        default void onNews(Runnable listener) {}
+        default void onUpdate(Runnable listener) {}
     }
 
     /**

@@ -27,7 +27,7 @@ public final class HighErrorRate {
     public static final double FAILING = 0.03;
 
     /** Minimum number of errors per second for an application to be reported as failing. */
-    public static final double FEWEST = 0.2;
+    public static final double MIN_ERRORS = 0.2;
 
     /** The minimum number of recent errors before an application is first reported as failing. */
     static final int FIRST_ERRORS = 3;
@@ -36,7 +36,7 @@ public final class HighErrorRate {
      * How long a high error rate stays on the problem list after traffic stops. Without requests, there is no way to
      * tell whether the application has recovered.
      */
-    static final Duration UNREFUTED = Duration.ofMinutes(1);
+    static final Duration RETENTION = Duration.ofMinutes(1);
 
     /**
      * How long to ignore an application's error rate after an outage. During this time, the rate still reflects the
@@ -51,7 +51,7 @@ public final class HighErrorRate {
      * The error rate above which a single endpoint can be reported as failing. This catches one bad endpoint in an
      * otherwise healthy application.
      */
-    private static final double SICK = 0.1;
+    private static final double ENDPOINT_ERROR_LIMIT = 0.1;
 
     /**
      * An endpoint is blamed for errors only if the other endpoints get enough traffic for a fair comparison. This
@@ -132,7 +132,7 @@ public final class HighErrorRate {
                         .map(problem -> new Found(problem, nowNanos))
                         .or(() -> Optional.ofNullable(known)
                                 .filter(last -> (rates.requests() == 0 || rates.share() == 1)
-                                        && nowNanos - last.nanos() < UNREFUTED.toNanos()))
+                                        && nowNanos - last.nanos() < RETENTION.toNanos()))
                         .ifPresent(found -> {
                             present.put(name, found);
                             to.accept(application, found.problem());
@@ -169,12 +169,12 @@ public final class HighErrorRate {
             Function<EndpointStatus, Rates> rates) {
         Rates unwanted = all.unwanted(causes);
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
-        boolean sick =
-                blamed.filter(endpoint -> rates.apply(endpoint).share() > SICK).isPresent();
+        boolean endpointFailing =
+                blamed.filter(endpoint -> rates.apply(endpoint).share() > ENDPOINT_ERROR_LIMIT).isPresent();
         // Report nothing if the failing endpoint has just been taken out of service. The problem is solved, although
         // the rates still include that endpoint's errors.
-        boolean helped = blamed.filter(endpoint -> !endpoint.serves()).isPresent();
-        if (unwanted.errors() < FEWEST || helped || (unwanted.share() < FAILING && !sick)) {
+        boolean alreadyEjected = blamed.filter(endpoint -> !endpoint.serves()).isPresent();
+        if (unwanted.errors() < MIN_ERRORS || alreadyEjected || (unwanted.share() < FAILING && !endpointFailing)) {
             return Optional.empty();
         }
         String name = application.name();

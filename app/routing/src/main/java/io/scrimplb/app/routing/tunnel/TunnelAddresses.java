@@ -73,8 +73,8 @@ final class TunnelAddresses {
         // Two backends can hash to the same tunnel address, such as Raspberry Pis in different homes with the same
         // default name and private IP address. If the address is taken, derive another from the backend's ID.
         InetAddress address = usual;
-        for (int twin = 0; isTaken(address); twin++) {
-            address = hash(backend.id() + twin);
+        for (int collision = 0; isTaken(address); collision++) {
+            address = hash(backend.id() + collision);
         }
         holders.put(backend.id(), new Holder(backend, address, rights));
         return Optional.of(address);

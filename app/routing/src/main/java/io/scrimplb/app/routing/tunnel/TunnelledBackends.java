@@ -58,7 +58,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
     private static final Duration TICK = Duration.ofMillis(500);
 
     /** Number of ticks between backend checks when all tunnels and endpoints are working. */
-    private static final int CALM_TICKS = 4;
+    private static final int STABLE_TICKS = 4;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);
 
@@ -75,7 +75,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
     private Set<InetAddress> otherLoadBalancers = Set.of();
     private final Worker worker = Worker.named("tunnels");
     private boolean ticking;
-    private long calmTicks;
+    private long stableTicks;
     private boolean closed;
 
     /** @param next receives the cluster views, announcements and problems */
@@ -148,19 +148,19 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
             ticking = true;
             worker.every(Duration.ZERO, TICK, this::tickIfNeeded);
         }
-        calmTicks = 0;
+        stableTicks = 0;
     }
 
     private synchronized void tickIfNeeded() {
-        boolean calm = true;
+        boolean stable = true;
         boolean direct = false;
         for (TunnelledBackend backend : backends.values()) {
-            calm &= backend.downSince == null && !backend.probing;
+            stable &= backend.downSince == null && !backend.probing;
             direct |= backend.path.isAnyDirect();
         }
-        calm &= !direct || (proxy.failing().isEmpty() && proxy.unhealthy().isEmpty());
-        calmTicks = calm ? calmTicks + 1 : 0;
-        if (calmTicks < 2 * CALM_TICKS || calmTicks % CALM_TICKS == 0) {
+        stable &= !direct || (proxy.failing().isEmpty() && proxy.unhealthy().isEmpty());
+        stableTicks = stable ? stableTicks + 1 : 0;
+        if (stableTicks < 2 * STABLE_TICKS || stableTicks % STABLE_TICKS == 0) {
             tick();
         }
     }

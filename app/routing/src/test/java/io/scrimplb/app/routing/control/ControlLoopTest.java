@@ -212,12 +212,6 @@ class ControlLoopTest {
         assertThat(applied).hasSize(2);
     }
 
-    private List<EndpointSpec> endpointsInForce() {
-        return last().upstreams().stream()
-                .flatMap(upstream -> upstream.endpoints().stream())
-                .toList();
-    }
-
     @Test
     void aChangeThatThrowsFails() {
         start(this::record, Duration.ZERO, Duration.ofSeconds(5));

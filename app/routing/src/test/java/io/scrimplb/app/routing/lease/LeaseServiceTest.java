@@ -70,11 +70,7 @@ class LeaseServiceTest {
     @BeforeEach
     void start() {
         RegistryPolicy usual = TestCluster.policy(List.of());
-        RegistryPolicy policy = new RegistryPolicy(
-                new ClaimPolicy(List.of(), List.of(), 0, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF),
-                usual.retention(),
-                usual.forwarding(),
-                usual.forbiddenEndpoints());
+        RegistryPolicy policy = new RegistryPolicy(new ClaimPolicy(List.of(), List.of(), 0, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty()), usual.retention(), usual.forwarding(), usual.forbiddenEndpoints(), SharedConfig.EMPTY);
         control = new ControlLoop(
                 new Registry("lb", policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
                 new ControlOutput() {

@@ -97,8 +97,7 @@ final class LocalEndpointsTest {
     }
 
     private static LocalTarget files(String path) {
-        return new LocalTarget.Directory(
-                Path.of(path), List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY);
+        return new LocalTarget.Directory(Path.of(path), List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
     }
 
     private LocalTarget.UnixSocket socket() {

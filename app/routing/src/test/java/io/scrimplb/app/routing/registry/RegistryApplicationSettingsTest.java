@@ -61,12 +61,7 @@ final class RegistryApplicationSettingsTest {
 
     private TestCluster with(ListenerTlsPolicy tls, SharedConfig shared) {
         cluster.registry.policy(new RegistryPolicy(
-                new ClaimPolicy(
-                        TestCluster.LISTEN_PORTS,
-                        List.of(),
-                        tls.on() ? 443 : TestCluster.DEFAULT_PORT,
-                        ApplicationDefaults.BUILT_IN.with(shared),
-                        tls),
+                new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), tls.on() ? 443 : TestCluster.DEFAULT_PORT, ApplicationDefaults.BUILT_IN.with(shared), tls, Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
                         InetAddress.getLoopbackAddress(),
@@ -79,11 +74,6 @@ final class RegistryApplicationSettingsTest {
                 Set.of(),
                 shared));
         return cluster;
-    }
-
-    private static SharedConfig decided(String application, String settings) {
-        return SharedConfigReader.read(Map.of("applications", Map.of(application, settings.replace('\'', '"'))))
-                .config();
     }
 
     /** The routes of port 80, which has to redirect all that is not plain. */
@@ -155,9 +145,5 @@ final class RegistryApplicationSettingsTest {
                 .backend("web", app("old", "a.test", "/", PLAIN));
 
         assertThat(problems("plain-http")).singleElement().asString().contains("Set https-redirect-port");
-    }
-
-    private EndpointTimeouts timeoutsAt(String host) {
-        return cluster.upstreamAt(host).health().timeouts();
     }
 }

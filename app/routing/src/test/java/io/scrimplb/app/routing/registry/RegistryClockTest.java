@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RegistryClockTest {
     private static final Duration MOMENT = Duration.ofSeconds(1);
 
-    private static final Claims CLAIMS = new Claims(List.of("blog.test"), List.of(new PortRange(1, 65_535)));
 
     private final TestCluster cluster = new TestCluster();
 

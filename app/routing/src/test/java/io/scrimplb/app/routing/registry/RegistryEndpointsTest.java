@@ -38,12 +38,6 @@ final class RegistryEndpointsTest {
                 .withOptions(BLOG.options());
     }
 
-    private static Application[] ports(Application application, int count) {
-        return IntStream.range(0, count)
-                .mapToObj(i -> application.at(4000 + i, null))
-                .toArray(Application[]::new);
-    }
-
     private List<EndpointSpec> endpoints() {
         return cluster.upstreamAt("blog.test").endpoints();
     }

@@ -31,15 +31,6 @@ class RegistryOwnershipTest {
         return application(name, ApplicationProtocol.HTTP, null, List.of(path), domain);
     }
 
-    private void assertRefused(String obstacle) {
-        assertThat(cluster.routes()).noneMatch(route -> route.endsWith(" evil"));
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .startsWith("application evil@")
-                .contains(obstacle, "To share the host, join with");
-    }
-
     @ParameterizedTest
     @ValueSource(strings = {"api.example.com", "*.eu.example.com"})
     void aTokenThatNamesTheHostGivesIt(String named) {

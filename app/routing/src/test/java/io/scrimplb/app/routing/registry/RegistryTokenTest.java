@@ -90,7 +90,7 @@ class RegistryTokenTest {
     void byDefaultATokenGetsAnUnusualPortOnlyIfItNamesIt() {
         TestCluster usual = new TestCluster(List.of());
         usual.registry.policy(TestCluster.policy(
-                new ClaimPolicy(List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF)));
+                new ClaimPolicy(List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty())));
         usual.limited("named", ports(PortRange.of(2222)), httpAt(2222, "git", "git.example.com"));
         usual.limited("unnamed", domains("*"), httpAt(22, "ssh", "ssh.example.com"));
 
@@ -190,36 +190,5 @@ class RegistryTokenTest {
                         "lb " + Claims.UNLIMITED,
                         "lb2 " + Claims.UNLIMITED,
                         "silent null");
-    }
-
-    /** Port and host of all routes to an upstream. */
-    private static List<Map.Entry<Integer, String>> placesOf(ProxySpec spec, String upstream) {
-        List<Map.Entry<Integer, String>> places = new ArrayList<>();
-        for (ListenerSpec listener : spec.listeners()) {
-            if (listener instanceof TcpListenerSpec tcp && tcp.upstream().equals(upstream)) {
-                places.add(Map.entry(Integer.parseInt(tcp.name()), ""));
-            }
-        }
-        spec.routes().stream()
-                .filter(route -> route.upstream().equals(upstream))
-                .map(route -> Map.entry(Integer.parseInt(route.listener()), route.host()))
-                .forEach(places::add);
-        return places;
-    }
-
-    private static Application[] anyApplications(Random random) {
-        List<String> domains = List.of("a.example.com", "*.example.com", "a.example.org", "bank.test");
-        return random.ints(random.nextInt(3), 0, 3)
-                .distinct()
-                .mapToObj(name -> random.nextInt(4) == 0
-                        ? tcp("app" + name, 8080 + random.nextInt(3))
-                        : httpAt(
-                                8080 + random.nextInt(2),
-                                "app" + name,
-                                random.ints(random.nextInt(3), 0, domains.size())
-                                        .distinct()
-                                        .mapToObj(domains::get)
-                                        .toArray(String[]::new)))
-                .toArray(Application[]::new);
     }
 }

@@ -282,7 +282,7 @@ class RolloutsTest {
             a.tick(new Observed(true, 0));
             a.meet(b);
         };
-        for (int responses = 0; responses <= PeerReports.DOUBT.toSeconds() + 1; responses++) {
+        for (int responses = 0; responses <= PeerReports.CONFIRMATION_DELAY.toSeconds() + 1; responses++) {
             b.tick(new Observed(false, responses));
             second.run();
         }

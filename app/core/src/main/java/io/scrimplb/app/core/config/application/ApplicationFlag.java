@@ -62,12 +62,11 @@ public record ApplicationFlag(
     }
 
     /** Converts a definition to the equivalent command-line flag. Keeps only the name, target, protocol and routes. */
-    public static ApplicationFlag of(Application endpoint) {
-        Application application = endpoint;
-        boolean hasTarget = endpoint.local().isPresent() || application.hasPort();
+    public static ApplicationFlag of(Application application) {
+        boolean hasTarget = application.local().isPresent() || application.hasPort();
         return new ApplicationFlag(
-                endpoint.name(),
-                hasTarget ? ApplicationTarget.of(endpoint) : "",
+                application.name(),
+                hasTarget ? ApplicationTarget.of(application) : "",
                 Optional.of(application.protocol()).filter(protocol -> protocol != ApplicationProtocol.HTTP),
                 Optional.ofNullable(application.listenPort()),
                 application.domains(),

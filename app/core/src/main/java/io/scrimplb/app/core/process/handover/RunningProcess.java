@@ -60,7 +60,7 @@ public final class RunningProcess implements AutoCloseable {
     private final Path directory;
     private final HandoverConnection connection;
     private final boolean ready;
-    private final boolean tellsHolds;
+    private final boolean reportsHolds;
     private final Optional<ProcessHandle> process;
     private boolean ended;
     private boolean silent;
@@ -70,7 +70,7 @@ public final class RunningProcess implements AutoCloseable {
         this.directory = directory;
         this.connection = connection;
         this.ready = welcome.ready();
-        this.tellsHolds = welcome.holds();
+        this.reportsHolds = welcome.holds();
     }
 
     /**
@@ -193,7 +193,7 @@ public final class RunningProcess implements AutoCloseable {
         long start = System.nanoTime();
         long quietAt = start;
         boolean logged = false;
-        while (tellsHolds && !enough.getAsBoolean()) {
+        while (reportsHolds && !enough.getAsBoolean()) {
             List<String> held = held();
             long now = System.nanoTime();
             if (held.isEmpty() && now - quietAt >= 0) {

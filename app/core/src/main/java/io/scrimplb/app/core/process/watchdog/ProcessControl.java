@@ -21,7 +21,7 @@ final class ProcessControl implements Watchdog.Machine {
     private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final FileOutputStream stderr = new FileOutputStream(FileDescriptor.err);
-    private final Thread speaker = new Thread(this::speak, "scrimp-watchdog-log");
+    private final Thread logWriter = new Thread(this::writeLog, "scrimp-watchdog-log");
 
     private volatile byte @Nullable [] lastLine;
     private volatile boolean lastLineTaken;
@@ -32,8 +32,8 @@ final class ProcessControl implements Watchdog.Machine {
         Thread nothing = new Thread(() -> {});
         Runtime.getRuntime().addShutdownHook(nothing);
         Runtime.getRuntime().removeShutdownHook(nothing);
-        speaker.setDaemon(true);
-        speaker.start();
+        logWriter.setDaemon(true);
+        logWriter.start();
     }
 
     @Override
@@ -47,7 +47,7 @@ final class ProcessControl implements Watchdog.Machine {
                 .anyMatch(argument -> argument.contains("jdwp"));
     }
 
-    private void speak() {
+    private void writeLog() {
         byte[] last;
         while ((last = lastLine) == null) {
             LockSupport.park(this);
@@ -69,7 +69,7 @@ final class ProcessControl implements Watchdog.Machine {
     public void end(byte[] line) {
         long begin = System.nanoTime();
         lastLine = line;
-        LockSupport.unpark(speaker);
+        LockSupport.unpark(logWriter);
         while (!lastLineTaken && System.nanoTime() - begin < LAST_LINE_NANOS) {
             LockSupport.parkNanos(STEP_NANOS);
         }

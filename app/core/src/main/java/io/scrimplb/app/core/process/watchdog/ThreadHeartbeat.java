@@ -15,7 +15,7 @@ final class ThreadHeartbeat implements Runnable {
      * With this much free heap, the test allocation is unnecessary. Skipping it keeps an idle process from producing
      * garbage.
      */
-    private static final int PLENTY_BYTES = 32 * REQUEST_BYTES;
+    private static final int MIN_FREE_BYTES = 32 * REQUEST_BYTES;
 
     private static final byte[] NOTHING = {};
 
@@ -76,7 +76,7 @@ final class ThreadHeartbeat implements Runnable {
     public void run() {
         runner = Thread.currentThread();
         try {
-            if (Runtime.getRuntime().freeMemory() < PLENTY_BYTES) {
+            if (Runtime.getRuntime().freeMemory() < MIN_FREE_BYTES) {
                 memory = new byte[REQUEST_BYTES];
                 memory = NOTHING;
             }
@@ -112,7 +112,7 @@ final class ThreadHeartbeat implements Runnable {
     }
 
     /** Resets {@link #missed}. */
-    void forgive() {
+    void reset() {
         missed = 0;
     }
 }

@@ -53,7 +53,7 @@ final class EmbeddedStoreTest {
                 name,
                 new EmbeddedStore(
                         new StateDirectory(directory.resolve(name)),
-                        ConfigurationRules.NONE,
+                        candidate -> List.of(),
                         peers.get(name),
                         Rosters.of(peers.get(name))));
         return stores.get(name);

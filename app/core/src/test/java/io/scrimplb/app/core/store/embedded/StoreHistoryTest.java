@@ -41,7 +41,7 @@ final class StoreHistoryTest {
 
     private static EmbeddedStore open(SimulatedFleet.Process process, FeatureContext context) {
         var store = new EmbeddedStore(
-                process.state, ConfigurationRules.NONE, process.peers, process.roster, name -> process.worker());
+                process.state, candidate -> List.of(), process.peers, process.roster, name -> process.worker());
         store.open(context);
         process.onExit.add(store::close);
         return store;

@@ -219,9 +219,9 @@ public final class PasswordChecks implements AutoCloseable {
         }
         CompletableFuture<Optional<String>> made = new CompletableFuture<>();
         worker.execute(() -> {
-            earnCredit();
+            refillCredit();
             worker.after(Duration.ofNanos(-creditNanos * SHARE), () -> {
-                long start = earnCredit();
+                long start = refillCredit();
                 newHashes.decrementAndGet();
                 String hash = PasswordHashes.hash(password);
                 creditNanos -= Math.min(nanoTime.getAsLong() - start, MAX_CHARGE_NANOS);
@@ -235,7 +235,7 @@ public final class PasswordChecks implements AutoCloseable {
      * Refills the CPU budget for password hashing in proportion to the time since the last call, and returns the
      * current time.
      */
-    private long earnCredit() {
+    private long refillCredit() {
         long now = nanoTime.getAsLong();
         creditNanos = Math.min(BURST_NANOS, creditNanos + (now - creditedNanos) / SHARE);
         creditedNanos = now;
@@ -243,7 +243,7 @@ public final class PasswordChecks implements AutoCloseable {
     }
 
     private void hashNext() {
-        long start = earnCredit();
+        long start = refillCredit();
         Attempt attempt = take(start);
         if (attempt == null) {
             return;
@@ -275,7 +275,7 @@ public final class PasswordChecks implements AutoCloseable {
     private synchronized void finish(Attempt attempt, boolean right) {
         Guess guess = attempt.guess;
         if (right) {
-            queue.forgive(guess.network());
+            queue.clearStrikes(guess.network());
             if (known.size() >= MAX_KNOWN) {
                 known.stream()
                         .skip(ThreadLocalRandom.current().nextInt(known.size()))

@@ -77,7 +77,7 @@ final class PasswordQueue<T> {
     }
 
     /** Resets the priority of a client whose password was right. */
-    void forgive(long client) {
+    void clearStrikes(long client) {
         strikes.remove(client);
     }
 

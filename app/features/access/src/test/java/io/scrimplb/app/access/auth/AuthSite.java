@@ -153,23 +153,14 @@ final class AuthSite implements AutoCloseable {
 
     synchronized AuthSite configure(String keys, ListenerTlsPolicy tls) throws IOException, ConfigException {
         LoadBalancerConfig config = load(directory, keys).config().loadBalancer();
-        cluster.registry.policy(new RegistryPolicy(
-                new ClaimPolicy(
-                        config.allowedListenPorts(),
-                        List.of(),
-                        tls.on() ? tls.httpsPort() : TestCluster.DEFAULT_PORT,
-                        config.defaults(),
-                        tls),
-                RegistryPolicy.Retention.defaults(),
-                new RegistryPolicy.Forwarding(
+        cluster.registry.policy(new RegistryPolicy(new ClaimPolicy(config.allowedListenPorts(), List.of(), tls.on() ? tls.httpsPort() : TestCluster.DEFAULT_PORT, config.defaults(), tls, Optional.empty()), RegistryPolicy.Retention.defaults(), new RegistryPolicy.Forwarding(
                         InetAddress.getLoopbackAddress(),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         config.trustedProxies().stream().map(Object::toString).toList(),
                         config.identityProxies().stream().map(Object::toString).toList(),
                         config.logins(),
-                        Optional.empty()),
-                Set.of()));
+                        Optional.empty()), Set.of(), SharedConfig.EMPTY));
         return apply();
     }
 

@@ -158,7 +158,7 @@ final class AcmeOrder {
                 for (Authorization authorization : order.getAuthorizations()) {
                     new DomainValidation(context, host, type, resolved).run(authorization, resumed);
                 }
-                return finish(login, order);
+                return finish(order);
             } catch (AcmeServerException e) {
                 if (OrderFailure.accountUnknown(e)) {
                     context.accountLost(account);
@@ -246,7 +246,7 @@ final class AcmeOrder {
         };
     }
 
-    private IssuedCertificate finish(Login login, Order order)
+    private IssuedCertificate finish(Order order)
             throws AcmeException, OrderFailure, InterruptedException {
         order.fetch();
         String url = order.getLocation().toString();

@@ -20,11 +20,11 @@ final class CertificateWait {
     private final LongSupplier nanoTime;
     private long sinceNanos;
     private boolean joined;
-    private boolean metAnother;
+    private boolean hasSeenPeer;
     private int unhandledViews;
     private boolean shortened;
     private boolean awaiting = true;
-    private boolean over;
+    private boolean ended;
 
     /** @param nanoTime a time source equivalent to {@link System#nanoTime} */
     CertificateWait(LongSupplier nanoTime) {
@@ -54,11 +54,11 @@ final class CertificateWait {
      * {@link #viewHandled} is called or time runs out.
      */
     synchronized void viewChanged(boolean hasAnother) {
-        if (!joined || (hasAnother && !metAnother && !shortened)) {
+        if (!joined || (hasAnother && !hasSeenPeer && !shortened)) {
             sinceNanos = nanoTime.getAsLong();
         }
         joined = true;
-        metAnother |= hasAnother;
+        hasSeenPeer |= hasAnother;
         unhandledViews++;
     }
 
@@ -90,7 +90,7 @@ final class CertificateWait {
     synchronized boolean tryToEnd() {
         Duration limit = joined && !shortened ? LIMIT : SHORT_LIMIT;
         boolean complete = !awaiting && unhandledViews == 0;
-        over = over || complete || nanoTime.getAsLong() - sinceNanos >= limit.toNanos();
-        return over;
+        ended = ended || complete || nanoTime.getAsLong() - sinceNanos >= limit.toNanos();
+        return ended;
     }
 }

@@ -114,9 +114,9 @@ record HostRecord(
      * Returns the record after a successful order. Failures from the last hour are kept, because they still count
      * toward the CA's rate limit.
      */
-    HostRecord succeeded(Instant restUntil, Instant now) {
+    HostRecord succeeded(Instant backoffEnd, Instant now) {
         return new HostRecord(
-                nextUpdate(now), counted(now), 0, 0, restUntil, Instant.EPOCH, "", Optional.empty(), Optional.empty());
+                nextUpdate(now), counted(now), 0, 0, backoffEnd, Instant.EPOCH, "", Optional.empty(), Optional.empty());
     }
 
     private List<Instant> counted(Instant now) {
@@ -140,10 +140,10 @@ record HostRecord(
      * Returns a copy with a shorter backoff, because an operator has asked for the certificate. Delays imposed by the
      * CA still apply.
      *
-     * @param rest the new backoff, measured from this record's last update
+     * @param backoff the new backoff, measured from this record's last update
      */
-    HostRecord requested(Duration rest, Instant now) {
-        Instant earliest = updated.plus(rest).isAfter(now) ? updated.plus(rest) : now;
+    HostRecord requested(Duration backoff, Instant now) {
+        Instant earliest = updated.plus(backoff).isAfter(now) ? updated.plus(backoff) : now;
         Instant shorter = earliest.isBefore(notBefore) ? earliest : notBefore;
         return new HostRecord(
                 nextUpdate(now),

@@ -38,7 +38,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     /**
      * While the process is healthy and nothing changes, only one in five scheduled checks is run. This saves CPU time.
      */
-    private static final int CALM_CHECKS = 5;
+    private static final int STABLE_CHECK_PERIODS = 5;
 
     private final Role role;
     private final Announcer announcer;
@@ -93,22 +93,22 @@ final class OwnProblems implements Feature, MembershipEvents {
         boolean moved = viewChanged;
         viewChanged = false;
         boolean changed = moved || followed == null || followed.revision() != now.revision();
-        boolean calm = !changed
+        boolean stable = !changed
                 && sent.problems().isEmpty()
                 && !sent.engineOutage()
                 && !announcer.hasEngineOutage()
                 && places.size() == watched
                 && sent.targets().equals(local.targets());
-        if (calm && ports.isBusy(System.nanoTime())) {
+        if (stable && ports.isBusy(System.nanoTime())) {
             var unused = ports.look(watchedPlaces, System.nanoTime());
-            calm = ports.silent().isEmpty();
+            stable = ports.silent().isEmpty();
         }
-        if (calm && ++skipped < CALM_CHECKS) {
+        if (stable && ++skipped < STABLE_CHECK_PERIODS) {
             return;
         }
         skipped = 0;
         List<Problem> others = source.get();
-        if (calm && others.isEmpty()) {
+        if (stable && others.isEmpty()) {
             return;
         }
         if (changed) {

@@ -99,7 +99,7 @@ record ContainerLabels(
      * The default request queue settings during a container replacement. They are generous because stopping the old
      * container alone can take 10 seconds.
      */
-    private static final Map<String, String> PATIENT = Map.of("queue-size", "1000", "queue-timeout", "30s");
+    private static final Map<String, String> QUEUE_DEFAULTS = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
     /** @param shared the definitions that other containers have for the Traefik middlewares that this one names */
     static ContainerLabels read(Container container, DockerConfig config, Shared shared) {
@@ -277,7 +277,7 @@ record ContainerLabels(
                                                                     .next() + UDP_PORT));
         }
         if (!udp) {
-            PATIENT.forEach(labels::putIfAbsent);
+            QUEUE_DEFAULTS.forEach(labels::putIfAbsent);
         }
         return new Labelled(config, ApplicationLabels.read(container.name(), labels));
     }

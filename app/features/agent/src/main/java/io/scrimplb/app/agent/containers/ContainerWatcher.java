@@ -125,7 +125,7 @@ public final class ContainerWatcher implements AutoCloseable {
     /**
      * Containers that stopped while an inspection request was in flight. The response may still show them as running.
      */
-    private final Set<String> overtaken = new HashSet<>();
+    private final Set<String> staleInspections = new HashSet<>();
 
     /** Error messages for the containers that could not be inspected, keyed by container ID. */
     private final Map<String, String> undescribed = new TreeMap<>();
@@ -143,7 +143,7 @@ public final class ContainerWatcher implements AutoCloseable {
      * Whether the initial inspection of all containers has finished. Nothing is published until then. Otherwise, the
      * remaining containers would appear to be deleted.
      */
-    private boolean surveyed;
+    private boolean firstScanDone;
 
     private boolean listing;
     private boolean podman;
@@ -410,11 +410,11 @@ public final class ContainerWatcher implements AutoCloseable {
             }
         }
         running.keySet().stream().filter(ID.asMatchPredicate()).forEach(toInspect::add);
-        if (!listed && !surveyed) {
+        if (!listed && !firstScanDone) {
             // Results are normally published only after all containers have been inspected. Limit that wait, so that
             // one slow inspection cannot hold up all applications.
             worker.after(FIRST_RESULT, () -> {
-                surveyed = true;
+                firstScanDone = true;
                 update();
             });
         }
@@ -433,7 +433,7 @@ public final class ContainerWatcher implements AutoCloseable {
         if (INTERRUPTIONS.contains(action)) {
             table.interrupted(id);
             if (inspecting.contains(id)) {
-                overtaken.add(id);
+                staleInspections.add(id);
             }
         } else if (action.equals("kill") && (signal.isPresent() || !podman)) {
             table.signalled(id, Container.signal(signal.orElse("")), Instant.now());
@@ -454,17 +454,17 @@ public final class ContainerWatcher implements AutoCloseable {
                 search(port);
             }
         }
-        surveyed |= listed && toInspect.isEmpty() && inspecting.isEmpty() && !searches.containsValue(0);
-        if (!surveyed && outage.isEmpty()) {
+        firstScanDone |= listed && toInspect.isEmpty() && inspecting.isEmpty() && !searches.containsValue(0);
+        if (!firstScanDone && outage.isEmpty()) {
             return;
         }
-        ContainerTable.Result result = surveyed ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
+        ContainerTable.Result result = firstScanDone ? table.result(Instant.now(), listed) : ContainerTable.Result.NONE;
         List<Problem> problems = new ArrayList<>(outage.stream().toList());
         undescribed.forEach((id, why) ->
                 problems.add(AgentProblem.CONTAINER_NOT_INSPECTED.of(arg("container", id), arg("error", why))));
         problems.addAll(result.problems());
         byApplication = result.containers();
-        unconfirmedRoutes = surveyed ? table.confirmationLines() : List.of();
+        unconfirmedRoutes = firstScanDone ? table.confirmationLines() : List.of();
         containers = table.containers();
         targetAddresses = table.targetAddresses();
         List<?> next = List.of(result.applications(), problems, targetAddresses);
@@ -526,7 +526,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private void inspected(String id, Optional<Description> description, @Nullable Throwable failure) {
         inspecting.remove(id);
         undescribed.remove(id);
-        boolean current = !overtaken.remove(id);
+        boolean current = !staleInspections.remove(id);
         if (failure != null) {
             undescribed.put(id, reason(failure));
         } else if (description.isEmpty()) {

@@ -248,8 +248,8 @@ public final class Deploys implements Feature, MembershipEvents {
                 target, request.version().orElse(canary.orElse(record.current()).version()));
         try {
             return new SwitchDeploy(host, records, defined, wanted, request, Kind.DEPLOY, now);
-        } catch (IllegalArgumentException misfit) {
-            throw DeployRefused.because(String.valueOf(misfit.getMessage()));
+        } catch (IllegalArgumentException mismatch) {
+            throw DeployRefused.because(String.valueOf(mismatch.getMessage()));
         }
     }
 

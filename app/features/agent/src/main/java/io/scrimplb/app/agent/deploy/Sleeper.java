@@ -52,7 +52,7 @@ final class Sleeper {
      * How long to wait for all load balancers to pause an idle service's traffic. On timeout, the service is left
      * running.
      */
-    private static final Duration DOZE_LIMIT = Duration.ofSeconds(5);
+    private static final Duration FALLING_ASLEEP_LIMIT = Duration.ofSeconds(5);
 
     /**
      * The minimum idle time while a load balancer outside the cluster may be sending requests that nobody counts. This
@@ -77,7 +77,7 @@ final class Sleeper {
     private enum State {
         UNKNOWN,
         AWAKE,
-        DOZING,
+        FALLING_ASLEEP,
         STOPPING,
         ASLEEP,
         STARTING,
@@ -143,7 +143,7 @@ final class Sleeper {
     }
 
     boolean isAwake() {
-        return (state == State.AWAKE || state == State.DOZING) && !wanted;
+        return (state == State.AWAKE || state == State.FALLING_ASLEEP) && !wanted;
     }
 
     /** Returns whether the service is waiting to pass its health checks. */
@@ -162,7 +162,7 @@ final class Sleeper {
     HoldMode mode(long nowNanos) {
         return switch (state) {
             case AWAKE -> HoldMode.WATCH;
-            case DOZING -> HoldMode.PAUSE;
+            case FALLING_ASLEEP -> HoldMode.PAUSE;
             case ASLEEP -> mayRetry(nowNanos) || startFailure.isEmpty() ? HoldMode.SLEEP : HoldMode.START_FAILED;
             case UNKNOWN, STOPPING, STARTING, WARMING -> HoldMode.SLEEP;
         };
@@ -197,7 +197,7 @@ final class Sleeper {
             } else if (state == State.AWAKE && !hasAddresses()) {
                 startedNanos = null;
                 enter(State.WARMING, nowNanos);
-            } else if (state == State.AWAKE || state == State.DOZING) {
+            } else if (state == State.AWAKE || state == State.FALLING_ASLEEP) {
                 watch(waiting, nowNanos);
             }
         }
@@ -285,9 +285,9 @@ final class Sleeper {
         }
         if (state == State.AWAKE) {
             if (known && nowNanos - usedNanos >= idleLimit().toNanos() && mayRetry(nowNanos)) {
-                enter(State.DOZING, nowNanos);
+                enter(State.FALLING_ASLEEP, nowNanos);
             }
-        } else if (used || (!known && nowNanos - sinceNanos >= DOZE_LIMIT.toNanos())) {
+        } else if (used || (!known && nowNanos - sinceNanos >= FALLING_ASLEEP_LIMIT.toNanos())) {
             enter(State.AWAKE, nowNanos);
         } else if (known) {
             operation = service.stop();

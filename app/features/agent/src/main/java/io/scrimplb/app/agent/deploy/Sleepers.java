@@ -97,11 +97,11 @@ final class Sleepers {
     /**
      * Stops idle services, starts those with waiting requests, and updates the list of problems.
      *
-     * @param untouchable the applications to leave alone, because a deploy is restarting them
+     * @param excluded the applications to leave alone, because a deploy is restarting them
      */
-    void step(Set<String> untouchable, long nowNanos) {
+    void step(Set<String> excluded, long nowNanos) {
         sleepers.values().stream()
-                .filter(sleeper -> Collections.disjoint(sleeper.applications(), untouchable))
+                .filter(sleeper -> Collections.disjoint(sleeper.applications(), excluded))
                 .forEach(sleeper -> sleeper.step(nowNanos));
         List<Problem> all = new ArrayList<>(ofDefinitions);
         byApplication.forEach((name, sleeper) -> sleeper.problem(name).ifPresent(all::add));

@@ -60,7 +60,7 @@ final class SwitchDeploy implements Deploy {
     private Release wanted;
 
     /** All endpoints of the release being deployed, including those already in use. */
-    private final List<Application> coming;
+    private final List<Application> incoming;
 
     private final List<Application> fresh;
 
@@ -85,12 +85,12 @@ final class SwitchDeploy implements Deploy {
         this.kind = kind;
         this.name = defined.get(0).name();
         this.before = records.of(defined);
-        this.coming = wanted.endpoints(defined);
-        this.fresh = without(coming, before.endpoints(defined));
+        this.incoming = wanted.endpoints(defined);
+        this.fresh = without(incoming, before.endpoints(defined));
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
         if (kind != Kind.DECIDED) {
-            progress.say("waiting until " + Release.label(coming) + " is healthy");
+            progress.say("waiting until " + Release.label(incoming) + " is healthy");
         }
     }
 
@@ -151,10 +151,10 @@ final class SwitchDeploy implements Deploy {
     private void check(FleetUsage usage, long nowNanos) {
         if (kind == Kind.DECIDED) {
             commit(usage, nowNanos);
-        } else if (health.hasPassed(coming, nowNanos)) {
+        } else if (health.hasPassed(incoming, nowNanos)) {
             next(Phase.TRYING, nowNanos);
         } else if (progress.hasTaken(request.timeout(), nowNanos)) {
-            fail(Release.label(coming) + " is not healthy after "
+            fail(Release.label(incoming) + " is not healthy after "
                     + request.timeout().toSeconds() + " s (" + health.reason() + ")");
         } else {
             progress.waitsFor(health.reason());
@@ -205,7 +205,7 @@ final class SwitchDeploy implements Deploy {
     private void confirm(FleetUsage usage, long nowNanos) {
         List<String> behind = lacking(
                 usage,
-                coming,
+                incoming,
                 endpoint -> endpoint.role() == EndpointRole.SERVING || endpoint.role() == EndpointRole.WAITING);
         boolean switched = usage.isComplete()
                 && behind.isEmpty()
@@ -213,7 +213,7 @@ final class SwitchDeploy implements Deploy {
                         .filter(among(leaving))
                         .allMatch(endpoint -> endpoint.role() == EndpointRole.WITHDRAWN);
         boolean waits =
-                usage.endpoints().filter(among(coming)).anyMatch(endpoint -> endpoint.role() == EndpointRole.WAITING);
+                usage.endpoints().filter(among(incoming)).anyMatch(endpoint -> endpoint.role() == EndpointRole.WAITING);
         // If saving the deploy failed, revert it now rather than lose it silently at the next restart. A DECIDED deploy
         // cannot be lost, because the load balancers have their own record of it.
         boolean decided = kind == Kind.DECIDED;
@@ -270,7 +270,7 @@ final class SwitchDeploy implements Deploy {
         progress.warnOfOperatorDrain(host, usage);
         Set<String> others = records.usersOf(leaving, host.defined()).keySet();
         String advice = others.isEmpty() ? "you may stop " + old : old + " still serves " + String.join(", ", others);
-        String target = Release.label(coming)
+        String target = Release.label(incoming)
                 + wanted.versionOrNone()
                         .map(version -> " (version " + version + ")")
                         .orElse("");

@@ -44,13 +44,7 @@ class SleepTest {
     /** Otherwise the request that wakes it would reach the fallback without the filters that protect that file. */
     @Test
     void aSleepingDirectoryStillAnnouncesItsIndexFilesAndFallback() {
-        LocalTarget files = new LocalTarget.Directory(
-                Path.of("/srv/blog"),
-                List.of("index.php"),
-                Optional.of("/index.php"),
-                false,
-                Optional.empty(),
-                AllowedDirs.ANY);
+        LocalTarget files = new LocalTarget.Directory(Path.of("/srv/blog"), List.of("index.php"), Optional.of("/index.php"), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
         host = new SimulatedHost(Optional.empty());
         host.running = false;
         host.define(BLOG.withTarget(files));

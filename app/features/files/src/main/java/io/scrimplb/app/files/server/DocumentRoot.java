@@ -112,10 +112,6 @@ final class DocumentRoot {
         }
     }
 
-    /** Creates a document root that does not report why it refuses a path. */
-    DocumentRoot(LocalTarget.Directory settings) throws IOException {
-        this(settings, refusal -> {});
-    }
 
     /**
      * Resolves the application's directory to its real path.

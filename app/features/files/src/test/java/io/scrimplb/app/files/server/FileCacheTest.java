@@ -48,13 +48,7 @@ final class FileCacheTest {
         site.write("v1/i/f", "plain");
         site.write("v1/i/f.gz", "packed");
         site.link("current", "v1");
-        port = site.serve(new LocalTarget.Directory(
-                site.root().resolve("current"),
-                List.of("first.html", "index.html"),
-                Optional.empty(),
-                false,
-                Optional.empty(),
-                AllowedDirs.ANY));
+        port = site.serve(new LocalTarget.Directory(site.root().resolve("current"), List.of("first.html", "index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE));
 
         try (RawHttp client = new RawHttp(port)) {
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
@@ -108,7 +102,7 @@ final class FileCacheTest {
 
     private static Site siteAt(Path root) {
         var settings =
-                new LocalTarget.Directory(root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY);
+                new LocalTarget.Directory(root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
         return new Site(
                 "site",
                 settings,

@@ -257,13 +257,7 @@ final class FileServerTest {
     @Test
     void followsTheLinkOfADeploymentOnlyWithinTheAllowedDirectories() throws IOException {
         Path current = site.root().resolve("current");
-        int port = site.serve(new LocalTarget.Directory(
-                current,
-                List.of("index.html"),
-                Optional.empty(),
-                false,
-                Optional.empty(),
-                AllowedDirs.of(List.of(site.root()))));
+        int port = site.serve(new LocalTarget.Directory(current, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.of(List.of(site.root())), SiteRules.NONE));
         assertThat(ask(port, "GET /").status()).isEqualTo(503);
 
         site.link("current", "docs");
@@ -279,7 +273,7 @@ final class FileServerTest {
     @Test
     void aLinkThatAppearsBetweenFindingAndOpeningIsNotFollowed() throws IOException {
         site.write("swapped/key", "harmless");
-        DocumentRoot root = new DocumentRoot(site.settings(Optional.empty(), false, Optional.empty()));
+        DocumentRoot root = new DocumentRoot(site.settings(Optional.empty(), false, Optional.empty()), refusal -> {});
         DocumentRoot.Entry file = root.find("/swapped/key").orElseThrow();
         DocumentRoot.Entry folder = root.find("/swapped/").orElseThrow();
 

@@ -143,7 +143,7 @@ final class PathMappingFuzzTest {
                         .as(description)
                         .contains(path);
                 LocalTarget.Directory settings = settings(real, random);
-                DocumentRoot root = new DocumentRoot(settings);
+                DocumentRoot root = new DocumentRoot(settings, refusal -> {});
                 Resolver.Answer answer = new Resolver(settings, root, "GET").resolve(path, false);
                 seen.add(answer.getClass());
                 if (answer instanceof Resolver.StaticFile file) {

@@ -193,7 +193,7 @@ final class ResolverTest {
         link("d/back", "..");
 
         expect("/alias/b.txt 403", "/alias/missing 403", "/open/ 403", "/d/back/index.html 403");
-        DocumentRoot root = new DocumentRoot(settings);
+        DocumentRoot root = new DocumentRoot(settings, refusal -> {});
         for (String path : List.of("/index.html.gz", "/d", "/alias")) {
             assertThat(new Resolver(settings, root, method)
                             .maySend(root.find(path).orElseThrow()))
@@ -333,7 +333,7 @@ final class ResolverTest {
         expect("/storage/a run /index.php");
 
         link("../uploads", "../outside");
-        Resolver resolver = new Resolver(settings, new DocumentRoot(settings), method);
+        Resolver resolver = new Resolver(settings, new DocumentRoot(settings, refusal -> {}), method);
         assertThatThrownBy(() -> resolver.internal("/dl/a")).hasMessageContaining("outside allowed-dirs");
     }
 
@@ -346,7 +346,7 @@ final class ResolverTest {
         expect("/d/a.txt 404", "/d/ 404", "/d/index.php 404", "/alias/a.txt 404", "/dl/a.pdf 404", "/d2/a file /d2/a");
 
         write("d/.htaccess", DENY);
-        DocumentRoot root = new DocumentRoot(settings);
+        DocumentRoot root = new DocumentRoot(settings, refusal -> {});
         Resolver resolver = new Resolver(settings, root, method);
         for (String row : List.of(
                 "/d/a.txt file /d/a.txt",

@@ -69,8 +69,7 @@ final class LocalApplicationsTest {
     private LocalTarget files(String name) throws IOException {
         Path root = Files.createDirectories(directory.resolve(name));
         Files.writeString(root.resolve("index.html"), name);
-        return new LocalTarget.Directory(
-                root, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY);
+        return new LocalTarget.Directory(root, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
     }
 
     @Test
@@ -115,13 +114,7 @@ final class LocalApplicationsTest {
     void aMissingSocketIsNoProblemUntilTheHoldEnds(boolean php) throws IOException {
         Files.writeString(directory.resolve("index.php"), "");
         LocalTarget target = php
-                ? new LocalTarget.Directory(
-                        directory,
-                        List.of("index.php"),
-                        Optional.empty(),
-                        false,
-                        Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))),
-                        AllowedDirs.ANY)
+                ? new LocalTarget.Directory(directory, List.of("index.php"), Optional.empty(), false, Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))), AllowedDirs.ANY, SiteRules.NONE)
                 : socket();
         try (CapturedLog log = new CapturedLog()) {
             local.hold(Set.of("held"));

@@ -24,13 +24,13 @@ final class PollSchedule {
         WAIT
     }
 
-    private final long pullMillis;
+    private enum Notifications { UNTESTED, WORKING, BROKEN }
+
+private final long pullMillis;
     private final long probeMillis;
     private final long timeoutMillis;
 
-    private boolean pushes;
-    /** True from a failure of database notifications until they work again. */
-    private boolean broken;
+    private Notifications notifications = Notifications.UNTESTED;
 
     private long readAt;
     private long probeAt = NEVER;
@@ -45,7 +45,7 @@ final class PollSchedule {
     }
 
     boolean isBroken() {
-        return broken;
+        return notifications == Notifications.BROKEN;
     }
 
     /** Returns the step that is due and marks it as started. */
@@ -62,7 +62,7 @@ final class PollSchedule {
             return Step.PROBE;
         }
         if (now >= readAt) {
-            readAt = pushes ? NEVER : now + pullMillis;
+            readAt = notifications == Notifications.WORKING ? NEVER : now + pullMillis;
             return Step.READ;
         }
         return Step.WAIT;
@@ -98,12 +98,11 @@ final class PollSchedule {
         probing = false;
         probeDeadline = NEVER;
         probeAt = now + probeMillis;
-        if (!pushes) {
+        if (notifications != Notifications.WORKING) {
             // Catch up on changes made while notifications were not working.
             changed(now);
         }
-        pushes = true;
-        broken = false;
+        notifications = Notifications.WORKING;
     }
 
     /**
@@ -111,12 +110,11 @@ final class PollSchedule {
      * notification does not get through.
      */
     void pushFailed(long now) {
-        if (pushes) {
+        if (notifications == Notifications.WORKING) {
             // Notifications have just stopped working. Read immediately to find out whether the whole database is down.
             changed(now);
         }
-        pushes = false;
-        broken = true;
+        notifications = Notifications.BROKEN;
         probing = false;
         probeAt = NEVER;
         probeDeadline = NEVER;

@@ -26,7 +26,7 @@ final class AddressProbe {
      * The number of probe replies to tolerate before reporting an address conflict. A few replies are normal during a
      * failover, because a host keeps the virtual IP for a moment after its load balancer is killed.
      */
-    private static final int LASTING_ANSWERS = 12;
+    private static final int PERSISTENT_ANSWERS = 12;
 
     private static final Logger log = LoggerFactory.getLogger(AddressProbe.class);
 
@@ -78,7 +78,7 @@ final class AddressProbe {
      * this host cannot take over the address.
      */
     boolean keepsBeingAnswered() {
-        return answers > LASTING_ANSWERS;
+        return answers > PERSISTENT_ANSWERS;
     }
 
     private boolean isAnswered() {

@@ -18,15 +18,16 @@ import org.slf4j.LoggerFactory;
 final class FloatingIpHook {
     private static final Logger log = LoggerFactory.getLogger(FloatingIpHook.class);
 
-    private final Path program;
+    private enum Action { NONE, TAKE, RELEASE }
+
+private final Path program;
     private final List<VirtualIpConfig.Address> addresses;
     private final Executor thread;
     private final Consumer<Optional<IOException>> taken;
 
     // Guarded by this.
-    private boolean wanted;
-    private boolean due;
-    private boolean runsTake;
+    private Action queued = Action.NONE;
+private Action running = Action.NONE;
 
     /**
      * @param thread runs the hook program; must execute one task at a time
@@ -55,24 +56,24 @@ final class FloatingIpHook {
      * call is queued; a newer call replaces it.
      */
     synchronized void call(boolean take) {
-        wanted = take;
-        if (!due) {
-            due = true;
+        boolean scheduled = queued != Action.NONE;
+queued = take ? Action.TAKE : Action.RELEASE;
+if (!scheduled) {
             thread.execute(this::run);
         }
     }
 
     /** Returns whether a {@code take} command is running or queued. That command moves the floating IP to this host. */
     synchronized boolean isTaking() {
-        return runsTake || (due && wanted);
+        return running == Action.TAKE || queued == Action.TAKE;
     }
 
     private void run() {
         boolean take;
         synchronized (this) {
-            due = false;
-            take = wanted;
-            runsTake = take;
+            running = queued;
+queued = Action.NONE;
+take = running == Action.TAKE;
         }
         List<String> command = new ArrayList<>(List.of(program.toString(), take ? "take" : "release"));
         addresses.forEach(address -> command.add(address.ip().getHostAddress()));
@@ -83,7 +84,7 @@ final class FloatingIpHook {
             failure = Optional.of(e);
         } finally {
             synchronized (this) {
-                runsTake = false;
+                running = Action.NONE;
             }
         }
         if (take) {

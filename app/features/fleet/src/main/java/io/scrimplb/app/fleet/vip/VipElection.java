@@ -133,7 +133,7 @@ final class VipElection {
     private long nextOffer;
     private boolean probing;
     private int silentProbes;
-    private long holderHeard;
+    private long holderLastSeen;
     private boolean contested;
     /**
      * When to announce the virtual IP again after losing contact with a peer in the middle of its takeover. The peer's
@@ -165,7 +165,7 @@ final class VipElection {
      */
     void start(long now) {
         listenUntil = now + SILENCE_NANOS;
-        holderHeard = now - 3 * SILENCE_NANOS;
+        holderLastSeen = now - 3 * SILENCE_NANOS;
         tickedNanos = now;
     }
 
@@ -195,7 +195,7 @@ final class VipElection {
                         && !peer.from().id().equals(from.id()));
         missing.remove(from.address());
         if (advertisement.holds()) {
-            holderHeard = now;
+            holderLastSeen = now;
             offered = false;
             orphaned = false;
         }
@@ -278,7 +278,7 @@ final class VipElection {
      * whenever a peer might also hold the address.
      */
     private boolean isRepeatDue(long now) {
-        boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !hearsHolder();
+        boolean undisputed = holds && fit && !others.isEmpty() && missing.isEmpty() && !seesHolder();
         return undisputed && now - nextRepeat >= 0 && repeatUntil - nextRepeat > 0;
     }
 
@@ -289,13 +289,13 @@ final class VipElection {
      */
     private void measureUse(long nanos) {
         long total = clientBytes.getAsLong();
-        if (holds && !hearsHolder()) {
+        if (holds && !seesHolder()) {
             use = new Use(use.bytes() + Math.max(0, total - countedBytes), use.millis() + nanos / 1_000_000);
         }
         countedBytes = total;
     }
 
-    private boolean hearsHolder() {
+    private boolean seesHolder() {
         return others.values().stream().anyMatch(peer -> peer.advertisement().holds());
     }
 
@@ -309,10 +309,10 @@ final class VipElection {
         if (fit || draining) {
             nextOffer = now + SILENCE_NANOS;
         }
-        boolean unheard = (others.isEmpty() || !missing.isEmpty()) && missesOthers.getAsBoolean();
+        boolean peersSilent = (others.isEmpty() || !missing.isEmpty()) && missesOthers.getAsBoolean();
         if (others.values().stream().anyMatch(peer -> winsConflict(peer, self))) {
             holds = false;
-        } else if (probes && unheard && !hasSuccessor() && now - nextOffer >= 0) {
+        } else if (probes && peersSilent && !hasSuccessor() && now - nextOffer >= 0) {
             holds = false;
             offered = true;
             listenUntil = now + SILENCE_NANOS;
@@ -329,11 +329,11 @@ final class VipElection {
         // so that peers with a higher priority can speak up.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
-                && others.values().stream().noneMatch(peer -> goesFirst(peer, self));
-        int needed = lastResort ? LAST_RESORT_PROBES : now - holderHeard < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
+                && others.values().stream().noneMatch(peer -> hasPriority(peer, self));
+        int needed = lastResort ? LAST_RESORT_PROBES : now - holderLastSeen < 2 * SILENCE_NANOS ? 1 : SILENT_PROBES;
         // Check that the virtual IP is unused before taking it. Do not probe when taking over from an unhealthy peer
         // that still holds the address. That peer would answer every probe and block the takeover forever.
-        probing = first && probes && !hearsHolder() && silentProbes < needed;
+        probing = first && probes && !seesHolder() && silentProbes < needed;
         silentProbes = probing ? silentProbes : 0;
         if (!first || probing) {
             return Step.NONE;
@@ -354,7 +354,7 @@ final class VipElection {
                 missing.add(peer.from().address());
                 use = new Use(0, use.millis());
                 incumbent = holds;
-                orphaned |= peer.advertisement().holds() && !holds && !hearsHolder();
+                orphaned |= peer.advertisement().holds() && !holds && !seesHolder();
                 reminders.clear();
                 REMINDERS.forEach(seconds -> reminders.add(now + TimeUnit.SECONDS.toNanos(seconds)));
                 if (peer.advertisement().taking()) {
@@ -381,7 +381,7 @@ final class VipElection {
                 : advertisement.use().compareTo(use) > 0;
     }
 
-    private boolean goesFirst(Received other, String self) {
+    private boolean hasPriority(Received other, String self) {
         VipAdvertisement advertisement = other.advertisement();
         return advertisement.fit()
                 && (advertisement.holds() || (!advertisement.replaced() && (!fit || outranks(other, self))));

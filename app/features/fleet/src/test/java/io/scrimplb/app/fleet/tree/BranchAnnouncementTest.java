@@ -215,12 +215,12 @@ class BranchAnnouncementTest {
     void aBranchOutOfRangeIsRefusedOnTheWire() {
 
         for (Branch bad : List.of(
-                new Branch(List.of(), 1, 1, Branch.State.FIT, false),
-                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT, false),
-                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT, false),
-                new Branch(List.of("x"), 0, 1, Branch.State.FIT, false),
-                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT, false),
-                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT, false))) {
+                new Branch(List.of(), 1, 1, Branch.State.FIT, false, ""),
+                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT, false, ""),
+                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT, false, ""),
+                new Branch(List.of("x"), 0, 1, Branch.State.FIT, false, ""),
+                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT, false, ""),
+                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT, false, ""))) {
             assertThat(AnnouncementCodec.decode(
                                     AnnouncementCodec.encode(new Announcement(1, null, List.of(claimed(0, bad)))),
                                     Claims.UNLIMITED)

@@ -36,7 +36,7 @@ public final class RequestSampler {
      * Failed and slow requests are buffered separately for each application, up to this number of applications. Any
      * further applications share one buffer. The limit keeps memory use to about 3 MB (500 bytes per request).
      */
-    static final int MAX_TROUBLE_RINGS = 128;
+    static final int MAX_PROBLEM_RINGS = 128;
 
     /**
      * Number of ordinary (neither failed nor slow) requests kept per application. The buffer holds more than one second
@@ -102,8 +102,8 @@ public final class RequestSampler {
         private final AtomicReferenceArray<@Nullable SampledRequest> kept;
         private final AtomicInteger next = new AtomicInteger();
         private final LongAdder omitted = new LongAdder();
-        private final AccessLog logged = new Entrance(this, true);
-        private final AccessLog unlogged = new Entrance(this, false);
+        private final AccessLog logged = new RingWriter(this, true);
+        private final AccessLog unlogged = new RingWriter(this, false);
 
         /**
          * Sampling is rate-limited with a leaky bucket, and this is the time at which the bucket will be empty. Updates
@@ -160,7 +160,7 @@ public final class RequestSampler {
         }
     }
 
-    private record Entrance(Ring ring, boolean chosen) implements AccessLog {
+    private record RingWriter(Ring ring, boolean chosen) implements AccessLog {
         @Override
         public boolean enabled() {
             return true;
@@ -185,8 +185,8 @@ public final class RequestSampler {
 
     RequestSampler(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
-        this.failed = new Kind(RequestSeverity.FAILED, KEPT, MAX_TROUBLE_RINGS, 20, KEPT);
-        this.slow = new Kind(RequestSeverity.SLOW, KEPT, MAX_TROUBLE_RINGS, 20, KEPT);
+        this.failed = new Kind(RequestSeverity.FAILED, KEPT, MAX_PROBLEM_RINGS, 20, KEPT);
+        this.slow = new Kind(RequestSeverity.SLOW, KEPT, MAX_PROBLEM_RINGS, 20, KEPT);
         this.ordinary = new Kind(RequestSeverity.NONE, KEPT_ORDINARY, MAX_ORDINARY_RINGS, 50, KEPT_ORDINARY / 2);
         // All clients share this sampling rate, so it is higher than the rate of a typical scanner.
         this.unrouted = new Kind(RequestSeverity.UNROUTED, KEPT_UNROUTED, 0, 1_000, 1_000);

@@ -145,7 +145,7 @@ public record StatusCommand(CommandContext context) {
         TextTable table =
                 new TextTable("APPLICATION", "STATE", " ENDPOINTS", " REQ/S", " ERRORS/S", " P50", " P99", "DOMAINS");
         List<ApplicationEntry> sorted =
-                applications.stream().sorted(StatusSummary.byTrouble(fleet)).toList();
+                applications.stream().sorted(StatusSummary.bySeverity(fleet)).toList();
         for (ApplicationEntry application : first(sorted)) {
             table.row(
                     application.name(),

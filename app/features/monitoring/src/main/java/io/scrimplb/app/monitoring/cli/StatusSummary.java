@@ -22,7 +22,7 @@ final class StatusSummary {
     private StatusSummary() {}
 
     /** Returns a comparator that orders applications by severity, then by error rate, then by name. */
-    static Comparator<ApplicationEntry> byTrouble(Status fleet) {
+    static Comparator<ApplicationEntry> bySeverity(Status fleet) {
         Map<String, List<Problem>> problems = fleet.problems().stream()
                 .filter(problem -> problem.subject().isApplication())
                 .collect(Collectors.groupingBy(problem -> problem.subject().name()));

@@ -39,7 +39,7 @@ public final class FailureEvents {
      * The error rate threshold for recovery, as a fraction of the threshold for failure. Using two thresholds prevents
      * flapping.
      */
-    private static final double CALM = 1 / 3.0;
+    private static final double RECOVERY_FACTOR = 1 / 3.0;
     /** Number of consecutive good samples, about half a minute, before recovery is reported. */
     static final int SAMPLES_TO_END = 8;
 
@@ -84,7 +84,7 @@ public final class FailureEvents {
                 condition = new Condition();
                 conditions.put(name, condition);
             }
-            double limit = condition.failing() ? CALM : 1;
+            double limit = condition.failing() ? RECOVERY_FACTOR : 1;
             boolean bad =
                     rates.errors() >= limit * HighErrorRate.FEWEST && rates.share() >= limit * HighErrorRate.FAILING;
             condition.samples = bad == condition.failing() ? 0 : condition.samples + 1;

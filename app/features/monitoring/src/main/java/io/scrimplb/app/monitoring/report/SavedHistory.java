@@ -34,7 +34,11 @@ public final class SavedHistory {
     private static final String REMAINDER = ".usage";
     private static final Logger log = LoggerFactory.getLogger(SavedHistory.class);
 
-    private final TrafficHistory history;
+    private enum State { CLOSED, OPEN,
+/** The files belong to the process that replaces this one. */
+RELEASED }
+
+private final TrafficHistory history;
     private final EventLog events;
     private final boolean replacing;
     private final HistoryFile usageFile;
@@ -43,8 +47,7 @@ public final class SavedHistory {
     private final HistoryFile heartbeatFile;
     private final StateDirectory remainders;
     private long savedEvents;
-    private boolean open;
-    private boolean released;
+    private State state = State.CLOSED;
     private boolean sampled;
 
     /**
@@ -74,12 +77,12 @@ public final class SavedHistory {
         if (replacing) {
             history.ledger().takesOver();
         }
-        open = true;
+        state = State.OPEN;
     }
 
     /** Saves the files that are due. Call this after each sample. */
     synchronized void saveIfDue(long nowNanos) {
-        if (!open) {
+        if (state != State.OPEN) {
             return;
         }
         sampled = true;
@@ -111,14 +114,14 @@ public final class SavedHistory {
      * stopped.
      */
     synchronized void release() {
-        if (open) {
+        if (state == State.OPEN) {
             saveAll();
-            released = true;
+            state = State.RELEASED;
         }
     }
 
     private void saveAll() {
-        open = false;
+        state = State.CLOSED;
         long now = System.nanoTime();
         Map<String, Usage> served = history.takeServed();
         // If this process recorded nothing, for example because it failed during startup, leave the usage and chart
@@ -133,10 +136,10 @@ public final class SavedHistory {
 
     /** Saves the remaining history. Call this after the last client has disconnected. */
     synchronized void close() {
-        if (open) {
+        if (state == State.OPEN) {
             saveAll();
-        } else if (released) {
-            released = false;
+        } else if (state == State.RELEASED) {
+            state = State.CLOSED;
             leaveRemainder(history.takeServed());
         }
     }

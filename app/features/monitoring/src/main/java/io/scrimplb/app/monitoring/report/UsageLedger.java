@@ -57,7 +57,7 @@ final class UsageLedger {
      * States that make an endpoint a last resort: it receives requests only if no better endpoint is available. Since
      * it can still serve them, its application counts as up.
      */
-    private static final Set<EndpointFact> DOUBTS =
+    private static final Set<EndpointFact> INCONCLUSIVE_FACTS =
             Set.of(EndpointFact.UNCHECKED, EndpointFact.SUSPECTED, EndpointFact.LEAVING);
 
     /** An application's availability state. Do not reorder the constants, because files store their ordinals. */
@@ -209,7 +209,7 @@ final class UsageLedger {
 
     private static boolean isAvailable(ApplicationStatus application) {
         for (EndpointStatus endpoint : application.endpoints()) {
-            if (endpoint.serves() || DOUBTS.containsAll(endpoint.facts().keySet())) {
+            if (endpoint.serves() || INCONCLUSIVE_FACTS.containsAll(endpoint.facts().keySet())) {
                 return !application.routes().isEmpty();
             }
         }

@@ -61,17 +61,17 @@ final class RequestSamplerTest {
 
     @Test
     void thousandsOfFailingApplicationsTakeNoMoreMemory() {
-        for (int i = 0; i < 10 * RequestSampler.MAX_TROUBLE_RINGS; i++) {
+        for (int i = 0; i < 10 * RequestSampler.MAX_PROBLEM_RINGS; i++) {
             nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
             assertThat(happens("app" + i, RequestSeverity.FAILED, "/")).isTrue();
         }
 
-        assertThat(requests.latest("")).hasSize(RequestSampler.MAX_TROUBLE_RINGS + RequestSampler.KEPT);
+        assertThat(requests.latest("")).hasSize(RequestSampler.MAX_PROBLEM_RINGS + RequestSampler.KEPT);
     }
 
     @Test
     void applicationsThatAreGoneMakeRoomForOthers() {
-        for (int i = 0; i < RequestSampler.MAX_TROUBLE_RINGS - 2; i++) {
+        for (int i = 0; i < RequestSampler.MAX_PROBLEM_RINGS - 2; i++) {
             happens("old" + i, RequestSeverity.FAILED, "/");
         }
         happens("blog", RequestSeverity.FAILED, "/kept");

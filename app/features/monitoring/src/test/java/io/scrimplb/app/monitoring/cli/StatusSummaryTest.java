@@ -45,7 +45,7 @@ class StatusSummaryTest {
                 app("wiki", 0, "ejected"));
         Status fleet = fleet(problem("site", "has a note", ""), problem("wiki", "has no endpoint", "down"));
 
-        assertThat(applications.stream().sorted(StatusSummary.byTrouble(fleet)))
+        assertThat(applications.stream().sorted(StatusSummary.bySeverity(fleet)))
                 .map(application -> application.name() + " " + StatusSummary.state(fleet, application))
                 .containsExactly("wiki down: ejected", "site needs attention", "blog ok", "half ok: draining");
     }

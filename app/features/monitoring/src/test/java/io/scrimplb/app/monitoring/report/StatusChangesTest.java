@@ -47,7 +47,7 @@ final class StatusChangesTest {
             List<EndpointStatus> endpoints = new ArrayList<>();
             List<UpstreamCondition.OfEndpoint> conditions = new ArrayList<>();
             versionsByMember.forEach((member, version) -> {
-                endpoints.add(new EndpointStatus(member, ADDRESS, 100, version, false));
+                endpoints.add(new EndpointStatus(member, ADDRESS, 100, version, false, 0, Map.of(), ""));
                 Map<EndpointFact, Instant> against = new EnumMap<>(EndpointFact.class);
                 for (EndpointFact fact : facts) {
                     against.put(fact, Instant.EPOCH);

@@ -138,7 +138,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         });
         // When we learn whether a version is up or down, tell the other load balancers at once. They need our
         // confirmation of an outage before they fail over, and may be holding client requests until then.
-        meter.onNews(() -> {
+        meter.onUpdate(() -> {
             if (!peers.otherIds().isEmpty()) {
                 worker.execute(this::askForTick);
             }
@@ -219,9 +219,9 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private void publish(boolean all) {
         List<RolloutMessage> news = new ArrayList<>(rollouts.takeUpdates());
         if (all) {
-            Set<String> told = news.stream().map(RolloutMessage::application).collect(Collectors.toSet());
+            Set<String> alreadySent = news.stream().map(RolloutMessage::application).collect(Collectors.toSet());
             rollouts.messages().stream()
-                    .filter(message -> !told.contains(message.application()))
+                    .filter(message -> !alreadySent.contains(message.application()))
                     .forEach(news::add);
         }
         if (!news.isEmpty()) {

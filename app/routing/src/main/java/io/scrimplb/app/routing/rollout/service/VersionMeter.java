@@ -38,7 +38,7 @@ public final class VersionMeter implements Rollouts.Traffic {
     /** The applications that have answered a probe. This set is updated from the event loops. */
     private final Set<String> answered = ConcurrentHashMap.newKeySet();
 
-    private volatile Runnable onNews = () -> {};
+    private volatile Runnable onUpdate = () -> {};
     private final Supplier<List<ApplicationStatus>> applications;
 
     private Map<EndpointCounters, Reading> before = Map.of();
@@ -93,7 +93,7 @@ public final class VersionMeter implements Rollouts.Traffic {
     public void probe(String application) {
         probes.probe(application, () -> {
             if (answered.add(application)) {
-                onNews.run();
+                onUpdate.run();
             }
         });
     }
@@ -104,8 +104,8 @@ public final class VersionMeter implements Rollouts.Traffic {
     }
 
     @Override
-    public void onNews(Runnable listener) {
-        onNews = listener;
+    public void onUpdate(Runnable listener) {
+        onUpdate = listener;
         probes.onEjection(listener);
     }
 

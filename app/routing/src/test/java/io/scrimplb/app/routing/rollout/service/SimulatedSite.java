@@ -147,7 +147,7 @@ final class SimulatedSite {
         /** Versions that have refused the last connection of the proxy. */
         private final Set<String> refusing = new HashSet<>();
 
-        private Runnable onNews = () -> {};
+        private Runnable onUpdate = () -> {};
         private boolean probeAnswered;
 
         Balancer(SimulatedFleet.Process process) {
@@ -249,7 +249,7 @@ final class SimulatedSite {
                         refusing.remove(endpoint.version());
                         answered |= !upstream.split().waits(endpoint.version());
                     } else if (refusing.add(endpoint.version())) {
-                        onNews.run();
+                        onUpdate.run();
                     }
                 }
             }
@@ -271,7 +271,7 @@ final class SimulatedSite {
             public void probe(String application) {
                 control.execute(() -> {
                     probeAnswered = request();
-                    onNews.run();
+                    onUpdate.run();
                 });
             }
 
@@ -283,8 +283,8 @@ final class SimulatedSite {
             }
 
             @Override
-            public void onNews(Runnable listener) {
-                onNews = listener;
+            public void onUpdate(Runnable listener) {
+                onUpdate = listener;
             }
         }
 

@@ -42,9 +42,9 @@ final class OrchestratorRoles {
         OTHER
     }
 
-    private record Heard(Rank rank, long at) {}
+    private record LastSeen(Rank rank, long at) {}
 
-    private final Map<String, Heard> heard = new HashMap<>();
+    private final Map<String, LastSeen> lastSeen = new HashMap<>();
     private String self = "";
     private List<String> others = List.of();
     private List<String> workers = List.of();
@@ -58,7 +58,7 @@ final class OrchestratorRoles {
     }
 
     void receive(String from, Rank rank, long now) {
-        heard.put(from, new Heard(rank, now));
+        lastSeen.put(from, new LastSeen(rank, now));
     }
 
     /**
@@ -72,7 +72,7 @@ final class OrchestratorRoles {
         ticked = now;
         self = view.self().id();
         others = view.otherIds();
-        heard.keySet().retainAll(others);
+        lastSeen.keySet().retainAll(others);
         receive(self, own, now);
         workers = view.all().stream()
                 .map(Member::id)
@@ -85,9 +85,9 @@ final class OrchestratorRoles {
     }
 
     private Optional<Rank> rank(String id) {
-        return Optional.ofNullable(heard.get(id))
+        return Optional.ofNullable(lastSeen.get(id))
                 .filter(last -> ticked - last.at() <= SILENCE_MILLIS)
-                .map(Heard::rank);
+                .map(LastSeen::rank);
     }
 
     /**
@@ -112,7 +112,7 @@ final class OrchestratorRoles {
 
     /** Returns the IDs of the current members that have ever sent an orchestrator heartbeat. */
     Set<String> orchestrators() {
-        return Set.copyOf(heard.keySet());
+        return Set.copyOf(lastSeen.keySet());
     }
 
     /**

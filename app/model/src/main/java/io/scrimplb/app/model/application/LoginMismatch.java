@@ -9,7 +9,7 @@ import java.util.Optional;
  * A configuration mistake in an {@code auth} filter, such as a misspelt login name. Clients get 503 until the mistake
  * is fixed.
  */
-public record LoginMisfit(String fault, String remedy) {
+public record LoginMismatch(String fault, String remedy) {
 
     /**
      * Checks that an {@code auth} filter refers to an existing login, and that its {@code emails} and {@code groups}
@@ -18,21 +18,21 @@ public record LoginMisfit(String fault, String remedy) {
      * @param named the login that the filter refers to, or empty if it is not defined
      * @return the mistake, or empty if there is none
      */
-    public static Optional<LoginMisfit> of(AuthSpec auth, Optional<LoginConfig> named) {
+    public static Optional<LoginMismatch> of(AuthSpec auth, Optional<LoginConfig> named) {
         if (named.isEmpty()) {
-            return Optional.of(new LoginMisfit(
+            return Optional.of(new LoginMismatch(
                     "refers to the login " + auth.login() + ", which is not defined on this load balancer",
                     "define the login under 'logins', or correct the name"));
         }
         LoginConfig login = named.get();
         boolean hasRules = !auth.emails().isEmpty() || !auth.groups().isEmpty();
         if (hasRules && login.kind() instanceof LoginConfig.Forward) {
-            return Optional.of(new LoginMisfit(
+            return Optional.of(new LoginMismatch(
                     "sets 'emails' or 'groups', which work only with an 'oidc' login",
                     "restrict access in the authentication service of the login " + login.name()));
         }
         if (!hasRules && login.hasForeignProvider()) {
-            return Optional.of(new LoginMisfit(
+            return Optional.of(new LoginMismatch(
                     "would admit everyone who has an account at the identity provider of the login " + login.name(),
                     "add 'emails' or 'groups', or set \"emails\": \"*\" to allow everyone"));
         }
@@ -40,8 +40,8 @@ public record LoginMisfit(String fault, String remedy) {
     }
 
     /** Returns the error for a host that is outside the login's {@code domains}. */
-    public static LoginMisfit outside(LoginConfig login) {
-        return new LoginMisfit(
+    public static LoginMismatch outside(LoginConfig login) {
+        return new LoginMismatch(
                 "uses the login " + login.name() + " outside its domains", "add the domain to the login's domains");
     }
 
@@ -64,7 +64,7 @@ public record LoginMisfit(String fault, String remedy) {
                 .filter(login -> login.name().equals(auth.login()))
                 .findFirst();
         return of(auth, named)
-                .map(misfit -> "auth " + misfit.text("clients"))
+                .map(mismatch -> "auth " + mismatch.text("clients"))
                 .or(() -> named.flatMap(login -> AuthSpec.hostsOf(filter, hosts).stream()
                         .filter(host -> !login.covers(host))
                         .findFirst()
