@@ -66,9 +66,9 @@ class SecondBalancerIT {
         fabric.isolate("two");
         balancer("one");
         backend("one");
-        Scrimp two = balancer("two");
-        two.awaitLog("not ready for clients yet");
-        two.awaitLog("load balancer ready");
+        Scrimp second = balancer("two");
+        second.awaitLog("not ready for clients yet");
+        second.awaitLog("load balancer ready");
 
         Waiting.until(
                 "it names the seed", () -> readiness("two").contains("not found at the seed " + fabric.address(1)));
@@ -112,7 +112,7 @@ class SecondBalancerIT {
 
         // A machine that refuses the connection would show that no load balancer runs there.
         fabric.isolate("two");
-        Scrimp two = balancer("two");
+        Scrimp second = balancer("two");
         Waiting.until("it names the seed", () -> readiness("two").contains("not found at the seed"));
         assertThat(get("two", "-H", "Host: blog.example.com", "http://127.0.0.1/"))
                 .isEqualTo("hello");

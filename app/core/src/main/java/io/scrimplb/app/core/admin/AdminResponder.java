@@ -45,7 +45,11 @@ public final class AdminResponder implements Responder, AutoCloseable {
 
     public AdminResponder(AdminSources sources, ApiTokens tokens) {
         var authentication = new Authentication(
-                null, Caller.ANONYMOUS, tokens, new FailedLoginLimiter(pages, System::nanoTime), InstantSource.system());
+                null,
+                Caller.ANONYMOUS,
+                tokens,
+                new FailedLoginLimiter(pages, System::nanoTime),
+                InstantSource.system());
         var table = new ResourceTable(new BuiltInPages(sources, pages, resourceWorkers).all());
         this.handler = new AdminHandler(authentication, null, table, Optional::empty, true);
     }

@@ -137,10 +137,10 @@ public final class CredentialRenewal implements AutoCloseable {
         try {
             Enrollment.Answer answer = Enrollment.ask(address, client, role, identity.name(), key);
             revoked.accept(answer.revoked());
-            boolean news = identity.token().isPresent()
+            boolean changed = identity.token().isPresent()
                     ? identity.renewed(JoinToken.of(key, answer.certificate().orElse(new byte[0])))
                     : identity.renewed(answer.secrets());
-            if (news) {
+            if (changed) {
                 log.info("got a new credential from the load balancer at {}", AddressText.of(address));
             }
             return true;

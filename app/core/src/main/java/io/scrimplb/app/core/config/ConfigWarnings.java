@@ -90,8 +90,9 @@ public final class ConfigWarnings {
                     .of(application)
                     .map(ApplicationSettings::filters)
                     .orElse(List.of());
-            List<String> found =
-                    knowsLogins ? LoginMismatch.among(filters, application.domains(), logins) : loginsElsewhere(filters);
+            List<String> found = knowsLogins
+                    ? LoginMismatch.among(filters, application.domains(), logins)
+                    : loginsElsewhere(filters);
             found.forEach(line -> lines.add("application " + application.name() + ": " + line));
         }
         return List.copyOf(lines);

@@ -1,7 +1,7 @@
 package io.scrimplb.app.core.dnsprovider;
 
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -94,7 +94,7 @@ public final class DnsProviderSchema {
         Map<String, Provider> known = new LinkedHashMap<>();
         Stream.of(Provider.values())
                 .filter(provider -> provider != except)
-                .forEach(provider -> known.put(ConfigNames.of(provider), provider));
+                .forEach(provider -> known.put(KebabCase.of(provider), provider));
         return Key.of("provider", ScalarTypes.choice("provider", known), doc).mandatory();
     }
 
@@ -127,7 +127,7 @@ public final class DnsProviderSchema {
                 Optional.of(new DnsProvider.Rfc2136(
                         values.need(SERVER),
                         values.need(KEY_NAME),
-                        ConfigNames.of(values.need(KEY_ALGORITHM)),
+                        KebabCase.of(values.need(KEY_ALGORITHM)),
                         values.need(KEY_SECRET)));
             case CLOUDFLARE, DIGITALOCEAN, HETZNER ->
                 withToken(values.need(chosen), values.find(URL), values.need(TOKEN));

@@ -38,8 +38,8 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
         return new PeerView(cluster.self(), all, suspected, without(others, before), without(before, others));
     }
 
-    private static List<Member> without(List<Member> these, List<Member> excluded) {
-        return these.stream()
+    private static List<Member> without(List<Member> given, List<Member> excluded) {
+        return given.stream()
                 .filter(member ->
                         excluded.stream().noneMatch(other -> other.id().equals(member.id())))
                 .toList();

@@ -118,14 +118,7 @@ public final class PortWatch<T> {
     }
 
     /** Returns whether an address belongs to this machine. */
-    public static boolean isLocal(InetAddress address) {
-        try {
-            return address.isLoopbackAddress()
-                    || address.isAnyLocalAddress()
-                    || NetworkInterface.getByInetAddress(address) != null;
-        } catch (SocketException e) {
-            return false;
-        }
+    public static boolean isLocal(InetAddress address) { return address.isAnyLocalAddress() || HostAddresses.isLocal(address);
     }
 
     /** Returns a live view of the programs that are not listening. */

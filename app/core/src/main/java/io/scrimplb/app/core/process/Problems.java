@@ -67,8 +67,8 @@ public final class Problems implements Supplier<List<Problem>> {
         return problem.since().equals(Problem.UNDATED) ? problem.withSince(Instant.now()) : problem;
     }
 
-    private static List<Problem> without(Map<String, Problem> these, Map<String, Problem> others) {
-        Map<String, Problem> rest = new LinkedHashMap<>(these);
+    private static List<Problem> without(Map<String, Problem> given, Map<String, Problem> others) {
+        Map<String, Problem> rest = new LinkedHashMap<>(given);
         rest.keySet().removeAll(others.keySet());
         return List.copyOf(rest.values());
     }

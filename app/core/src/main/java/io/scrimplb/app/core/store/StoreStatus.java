@@ -12,7 +12,7 @@ import java.util.Optional;
  */
 public record StoreStatus(List<Problem> problems, Optional<Following> following) {
     /** The ways in which database changes can reach a load balancer, from best to worst. */
-    public enum Way {
+    public enum Delivery {
         /** The database sends notifications to the load balancer. */
         PUSH,
         /**
@@ -30,7 +30,7 @@ public record StoreStatus(List<Problem> problems, Optional<Following> following)
      *
      * @param serial the serial number of the latest applied change, or 0 if there is none
      */
-    public record Following(Way way, long serial) {}
+    public record Following(Delivery way, long serial) {}
 
     /** Creates the status of a store without a database. */
     public StoreStatus(List<Problem> problems) {

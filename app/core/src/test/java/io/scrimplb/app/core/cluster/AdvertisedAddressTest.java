@@ -83,7 +83,7 @@ class AdvertisedAddressTest {
         byDefault = null;
         found = address("172.17.0.1");
         assertThat(own.update(now)).isEmpty();
-        now += AdvertisedAddress.PATIENCE.toNanos();
+        now += AdvertisedAddress.GRACE_PERIOD.toNanos();
         assertThat(own.update(now)).isEmpty();
 
         routed(LAN);
@@ -101,7 +101,7 @@ class AdvertisedAddressTest {
         forOthers.add(OTHER_LAN);
         found = OTHER_LAN;
         assertThat(own.update(now)).isEmpty();
-        now += AdvertisedAddress.PATIENCE.toNanos();
+        now += AdvertisedAddress.GRACE_PERIOD.toNanos();
         assertThat(own.update(now)).contains(OTHER_LAN);
 
         routed(LAN);

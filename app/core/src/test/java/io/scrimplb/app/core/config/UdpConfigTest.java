@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.core.config.application.AnnouncementRequest;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.application.TestFlags;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.schema.ConfigException;
@@ -21,15 +22,14 @@ final class UdpConfigTest {
 
     @Test
     void theFlagNamesProtocolAndBothPorts() {
-        Application vpn = ApplicationFlag.parse("vpn=51821/udp@51820").toConfig();
+        Application vpn = TestFlags.toConfig(ApplicationFlag.parse("vpn=51821/udp@51820"));
 
         assertThat(vpn.protocol()).isEqualTo(ApplicationProtocol.UDP);
         assertThat(vpn.applicationPort()).isEqualTo(51821);
         assertThat(vpn.listenPort()).isEqualTo(51820);
         assertThatThrownBy(() -> ApplicationFlag.parse("vpn=51820/udp"))
                 .hasMessageContaining("write vpn=51820/udp@PORT");
-        assertThatThrownBy(() ->
-                        ApplicationFlag.parse("vpn=51820/udp@51820,a.test").toConfig())
+        assertThatThrownBy(() -> TestFlags.toConfig(ApplicationFlag.parse("vpn=51820/udp@51820,a.test")))
                 .hasMessageContaining("domains: does not work with protocol udp");
     }
 

@@ -25,10 +25,10 @@ public final class FleetMetricSamples implements MetricSamples {
                 () -> new OrchestratorFigures(
                         true, 1, Map.of("load balancers", new OrchestratorFigures.Machines(3, 2)), Map.of()));
         metrics.gauge(VirtualIp.VIRTUAL_IP_HELD, () -> 1);
-        for (StoreStatus.Way way : StoreStatus.Way.values()) {
+        for (StoreStatus.Delivery way : StoreStatus.Delivery.values()) {
             metrics.gauge(
                     PostgresStore.CONFIG_WAY,
-                    () -> way == StoreStatus.Way.PUSH ? 1 : 0,
+                    () -> way == StoreStatus.Delivery.PUSH ? 1 : 0,
                     "way",
                     way.name().toLowerCase(Locale.ROOT));
         }

@@ -7,7 +7,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType;
@@ -171,7 +171,7 @@ final class ConfigBindingTest {
             found.add(record.getSimpleName() + " is not public");
         }
         for (RecordComponent component : record.getRecordComponents()) {
-            String name = ConfigNames.of(component);
+            String name = KebabCase.of(component.getName());
             find(object, name)
                     .map(key -> mismatch(component, key))
                     .orElse(Optional.of("has no key"))
@@ -239,7 +239,7 @@ final class ConfigBindingTest {
     }
 
     private static Stream<String> names(Class<?> record) {
-        return Stream.of(record.getRecordComponents()).map(ConfigNames::of);
+        return Stream.of(record.getRecordComponents()).map(KebabCase::of);
     }
 
     private static Optional<Key<?>> find(ObjectType object, String name) {

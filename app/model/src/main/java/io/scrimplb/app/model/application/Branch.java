@@ -67,7 +67,6 @@ public record Branch(
         return name.substring(0, Math.min(name.length(), 63)) + "-" + id.substring(0, Math.min(id.length(), 12));
     }
 
-
     /** Returns why a parent refuses this branch, or empty if all components are within their ranges. */
     public Optional<String> fault() {
         if (path.size() > MAX_LEVELS) {

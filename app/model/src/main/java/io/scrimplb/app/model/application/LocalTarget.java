@@ -60,7 +60,6 @@ public sealed interface LocalTarget {
             index = List.copyOf(index);
         }
 
-
         @Override
         public String label() {
             return PathText.of(dir);

@@ -1,24 +1,24 @@
 package io.scrimplb.app.model.application;
 
-import io.scrimplb.app.model.schema.ConfigNode.Scalar;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
+import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.proxy.spec.FilterSpec;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -156,55 +156,52 @@ public record SettingsLayer(Map<String, Value> values, List<List<Filter>> entrie
         return "settings " + written().entries().keySet();
     }
 
+    /**
+     * Hashes the access filters of an application, with their conditions. The hash is saved and compared between machines,
+     * so it is computed from the keys and values that the user wrote, which do not change between releases. It does not
+     * depend on their order, or on how the filters are grouped into entries.
+     */
+    private static final class AccessHash {
+        private static final int HASH_BYTES = 16;
 
+        private AccessHash() {}
 
-/**
- * Hashes the access filters of an application, with their conditions. The hash is saved and compared between machines,
- * so it is computed from the keys and values that the user wrote, which do not change between releases. It does not
- * depend on their order, or on how the filters are grouped into entries.
- */
-private static final class AccessHash {
-    private static final int HASH_BYTES = 16;
-
-    private AccessHash() {}
-
-    /** Returns 32 hexadecimal digits for one filter with its conditions. */
-    static String of(Mapping filter) {
-        return digest(canonical(filter));
-    }
-
-    /** Combines the hashes of several filters. Returns an empty string if there are none. */
-    static String combine(List<String> hashes) {
-        return hashes.isEmpty() ? "" : digest(String.join("", new TreeSet<>(hashes)));
-    }
-
-    /** Returns an unambiguous text for a node. A list with one element is the same as that element. */
-    private static String canonical(ConfigNode node) {
-        SortedSet<String> parts = new TreeSet<>();
-        if (node instanceof Mapping mapping) {
-            mapping.entries().forEach((key, entry) -> parts.add(withLength(key) + canonical(entry.value())));
-            return "{" + String.join(",", parts) + "}";
+        /** Returns 32 hexadecimal digits for one filter with its conditions. */
+        static String of(Mapping filter) {
+            return digest(canonical(filter));
         }
-        if (node instanceof Sequence sequence) {
-            sequence.elements().forEach(element -> parts.add(canonical(element)));
-            return parts.size() == 1 ? parts.first() : "[" + String.join(",", parts) + "]";
+
+        /** Combines the hashes of several filters. Returns an empty string if there are none. */
+        static String combine(List<String> hashes) {
+            return hashes.isEmpty() ? "" : digest(String.join("", new TreeSet<>(hashes)));
         }
-        Scalar scalar = (Scalar) node;
-        return scalar.kind() == ConfigNode.Kind.NULL ? "null" : withLength(scalar.text());
-    }
 
-    private static String withLength(String text) {
-        return text.length() + ":" + text;
-    }
+        /** Returns an unambiguous text for a node. A list with one element is the same as that element. */
+        private static String canonical(ConfigNode node) {
+            SortedSet<String> parts = new TreeSet<>();
+            if (node instanceof Mapping mapping) {
+                mapping.entries().forEach((key, entry) -> parts.add(withLength(key) + canonical(entry.value())));
+                return "{" + String.join(",", parts) + "}";
+            }
+            if (node instanceof Sequence sequence) {
+                sequence.elements().forEach(element -> parts.add(canonical(element)));
+                return parts.size() == 1 ? parts.first() : "[" + String.join(",", parts) + "]";
+            }
+            Scalar scalar = (Scalar) node;
+            return scalar.kind() == ConfigNode.Kind.NULL ? "null" : withLength(scalar.text());
+        }
 
-    private static String digest(String text) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
-        } catch (NoSuchAlgorithmException impossible) {
-            throw new IllegalStateException("every JVM has SHA-256", impossible);
+        private static String withLength(String text) {
+            return text.length() + ":" + text;
+        }
+
+        private static String digest(String text) {
+            try {
+                byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
+                return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
+            } catch (NoSuchAlgorithmException impossible) {
+                throw new IllegalStateException("every JVM has SHA-256", impossible);
+            }
         }
     }
-}
-
 }

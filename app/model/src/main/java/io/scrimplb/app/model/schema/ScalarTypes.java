@@ -258,13 +258,13 @@ public final class ScalarTypes {
     }
 
     /**
-     * Returns a type for the constants of an enum. It accepts the names defined by {@link ConfigNames}, ignoring case.
+     * Returns a type for the constants of an enum. It accepts the names defined by {@link KebabCase}, ignoring case.
      *
      * @param what the noun to use in messages, such as {@code policy}
      */
     public static <E extends Enum<E>> ScalarType<E> choice(String what, Class<E> type) {
         Map<String, E> known = new LinkedHashMap<>();
-        Arrays.stream(type.getEnumConstants()).forEach(constant -> known.put(ConfigNames.of(constant), constant));
+        Arrays.stream(type.getEnumConstants()).forEach(constant -> known.put(KebabCase.of(constant), constant));
         return choice(what, known);
     }
 

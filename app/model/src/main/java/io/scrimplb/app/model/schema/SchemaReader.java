@@ -167,7 +167,7 @@ public final class SchemaReader {
             if (element instanceof InetSocketAddress address) {
                 elements.add(new HostPort(address.getHostString(), address.getPort()));
             } else {
-                elements.add(element instanceof Enum<?> constant ? ConfigNames.of(constant) : element);
+                elements.add(element instanceof Enum<?> constant ? KebabCase.of(constant) : element);
             }
         }
         return elements.toString();

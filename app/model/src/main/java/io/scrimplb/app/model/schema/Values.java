@@ -102,7 +102,7 @@ public final class Values {
     }
 
     private Object argumentFor(RecordComponent component) {
-        Key<?> key = keyNamed(ConfigNames.of(component));
+        Key<?> key = keyNamed(KebabCase.of(component.getName()));
         Object value = values.get(key);
         if (component.getType() == OptionalInt.class) {
             return value == null ? OptionalInt.empty() : OptionalInt.of((Integer) value);

@@ -152,7 +152,17 @@ final class BackendStatus implements MembershipEvents {
                     application.paths().forEach(path -> routes.add(new Route(Route.Kind.HTTP, port, domain, path))));
         }
         List<EndpointStatus> stopped = application.isStopped()
-                ? List.of(new EndpointStatus(self, Application.STOPPED, application.weight(), application.version(), false, 0, Map.of(EndpointFact.SLEEPING, start), ""))
+                ? List.of(new EndpointStatus(
+                        self,
+                        Application.STOPPED,
+                        application.weight(),
+                        application.version(),
+                        false,
+                        0,
+                        Map.of(EndpointFact.SLEEPING, start),
+                        "",
+                        EndpointStatus.Origin.NONE,
+                        null))
                 : List.of();
         return new ApplicationStatus(application.name(), application.protocol().label(), routes, stopped, null);
     }

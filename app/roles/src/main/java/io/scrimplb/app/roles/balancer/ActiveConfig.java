@@ -197,16 +197,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private List<Application> servedBackends() {
         List<Application> all = staticBackendConfigs(shared());
         Set<LocalApplications.Served> targets = new HashSet<>();
-        all.forEach(backend -> served(backend).ifPresent(targets::add));
+        all.forEach(backend -> LocalApplications.Served.of(backend).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         return all.stream()
-                .map(backend ->
-                        served(backend).map(ports::get).map(backend::withPort).orElse(backend))
+                .map(backend -> LocalApplications.Served.of(backend)
+                        .map(ports::get)
+                        .map(backend::withPort)
+                        .orElse(backend))
                 .toList();
-    }
-
-    private static Optional<LocalApplications.Served> served(Application backend) {
-        return backend.local().map(target -> new LocalApplications.Served(backend.name(), target));
     }
 
     /**

@@ -11,7 +11,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.EffectiveValue;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
@@ -231,7 +231,7 @@ public final class EffectiveConfigResources {
             }
         }
         String path = "endpoints." + endpoint.address();
-        values.add(new EffectiveValue(path + ".state", ConfigNames.of(state), origin));
+        values.add(new EffectiveValue(path + ".state", KebabCase.of(state), origin));
         // Announcements do not distinguish an omitted weight from one that is set to the default.
         ValueOrigin defined = endpoint.weight() == Application.DEFAULT_WEIGHT
                 ? ValueOrigin.DEFAULT

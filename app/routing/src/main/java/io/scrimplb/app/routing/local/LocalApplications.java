@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.local;
 
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.spec.LocalEndpoint;
@@ -33,7 +34,12 @@ public final class LocalApplications implements Feature, LocalEndpoint.Finder {
     }
 
     /** A directory or Unix socket to serve, together with the name of its application. */
-    public record Served(String name, LocalTarget target) {}
+    public record Served(String name, LocalTarget target) {
+        /** Returns empty for an application that has its own port. */
+        public static Optional<Served> of(Application application) {
+            return application.local().map(target -> new Served(application.name(), target));
+        }
+    }
 
     private final Optional<Admission> admission;
     private final Optional<Path> state;

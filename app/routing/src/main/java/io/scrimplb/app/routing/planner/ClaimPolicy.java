@@ -38,7 +38,6 @@ public record ClaimPolicy(
         allowedDomains = List.copyOf(allowedDomains);
     }
 
-
     /** Returns the settings that the operator has configured for an application, or empty if they cannot be read. */
     Optional<ApplicationSettings> operatorSettings(String application) {
         return defaults.of(Application.named(application));

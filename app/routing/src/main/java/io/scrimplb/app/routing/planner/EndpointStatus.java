@@ -43,22 +43,8 @@ public record EndpointStatus(
         public static final Origin NONE = new Origin("", "", "");
     }
 
-    public EndpointStatus(
-            String member,
-            String address,
-            int weight,
-            @Nullable String version,
-            boolean suspected,
-            int inFlight,
-            Map<EndpointFact, Instant> facts,
-            String name) {
-        this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE, null);
-    }
-
     /** Shown instead of an address if a {@code respond} filter answers all of the application's requests. */
     public static final String RESPONDS = "respond";
-
-
 
     /**
      * Returns whether the endpoint is only paused, for a deploy or because it is asleep, and is expected to serve

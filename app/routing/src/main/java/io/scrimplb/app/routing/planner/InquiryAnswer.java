@@ -82,7 +82,8 @@ public record InquiryAnswer(Plan plan, Source requester) {
                 new InetSocketAddress(plan.settings().policy().forwarding().listenAddress(), listenPort);
         return wanted.host() == null
                 && wanted.hasPort()
-                && requester.facts()
+                && requester
+                        .facts()
                         .address()
                         .filter(host -> plan.settings()
                                 .addresses()
@@ -202,8 +203,8 @@ public record InquiryAnswer(Plan plan, Source requester) {
     private Stream<Problem> problems(Plan in, String name) {
         return in.findings().of(requester.handle()).stream()
                 .filter(problem -> problem.subject().name().equals(name))
-                .map(problem ->
-                        problem.withArguments(value -> value.equals(requester.handle()) ? requester.displayName() : value));
+                .map(problem -> problem.withArguments(
+                        value -> value.equals(requester.handle()) ? requester.displayName() : value));
     }
 
     private Stream<Candidate> own(List<Candidate> candidates, String name) {

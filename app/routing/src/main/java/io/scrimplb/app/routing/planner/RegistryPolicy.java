@@ -31,7 +31,6 @@ public record RegistryPolicy(
         forbiddenEndpoints = Set.copyOf(forbiddenEndpoints);
     }
 
-
     /**
      * How long to remember backends that have left the cluster. Their applications may still be running and able to
      * serve requests.
@@ -89,6 +88,5 @@ public record RegistryPolicy(
                             .toList(),
                     identityProxies);
         }
-
     }
 }

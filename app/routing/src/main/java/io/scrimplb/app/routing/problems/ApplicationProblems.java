@@ -84,7 +84,8 @@ final class ApplicationProblems {
      *
      * @param listed problems that other components report for the application, which may explain why it is down
      */
-    List<Problem> of(ApplicationStatus application, List<Assessment> endpoints, List<Problem> listed, Machines machines) {
+    List<Problem> of(
+            ApplicationStatus application, List<Assessment> endpoints, List<Problem> listed, Machines machines) {
         String name = application.name();
         if (!endpoints.isEmpty() && !lost.isEmpty()) {
             lost.remove(name);

@@ -208,7 +208,8 @@ final class EndpointFindings {
                         .anyMatch(endpoint -> endpoint.member().equals(member.handle()));
         // Add the host name to the problem's key, so that identical errors on two machines remain separate problems.
         return offered
-                ? problem.withSubject(Subject.application(reportedSubject.name())).withKey(problem.key() + ' ' + member.host())
+                ? problem.withSubject(Subject.application(reportedSubject.name()))
+                        .withKey(problem.key() + ' ' + member.host())
                 : problem;
     }
 

@@ -74,11 +74,11 @@ public final class ProblemMonitor {
      * Probes the endpoints that cluster members announce, to detect a firewall or NAT in the way. One successful probe
      * per endpoint is enough. If the application fails later, the member that hosts it reports that.
      */
-    private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
+    private final PortWatch<Watched> memberPorts = new PortWatch<>(Watched::place, true);
 
     private Map<String, EndpointFindings.Failure> failures = Map.of();
     private volatile Set<Watched> unattendedAddresses = Set.of();
-    private volatile Set<Watched> wayAddresses = Set.of();
+    private volatile Set<Watched> memberAddresses = Set.of();
 
     /** @param labels maps an internal address to its display name, and returns any other value unchanged */
     public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> labels) {
@@ -96,7 +96,7 @@ public final class ProblemMonitor {
     /** Probes the endpoints that {@link #judge} last selected. Call about once a second. */
     public void check() {
         var unused = unattended.look(unattendedAddresses, System.nanoTime());
-        var unusedToo = ways.look(wayAddresses, System.nanoTime());
+        var unusedToo = memberPorts.look(memberAddresses, System.nanoTime());
     }
 
     public synchronized Result judge(State state, Instant now) {
@@ -127,7 +127,7 @@ public final class ProblemMonitor {
         }
         failures = findings.failures();
         unattendedAddresses = watched;
-        wayAddresses = tried;
+        memberAddresses = tried;
 
         Optional<MemberStatus> self =
                 state.members().stream().filter(MemberStatus::self).findFirst();
@@ -269,7 +269,7 @@ public final class ProblemMonitor {
         }
         Watched port = new Watched(socket, application.isUdp());
         (ofMember ? tried : watched).add(port);
-        return Optional.ofNullable((ofMember ? ways : unattended).silent().get(port))
+        return Optional.ofNullable((ofMember ? memberPorts : unattended).silent().get(port))
                 .map(silence -> EndpointProblems.cause(application.name(), address, silence, socket, false));
     }
 

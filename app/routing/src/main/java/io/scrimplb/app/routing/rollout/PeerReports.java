@@ -120,7 +120,7 @@ final class PeerReports {
      * Returns whether a peer disagrees with us about whether the application is down. While one does, the caller
      * resends our report on every tick, in case the peer has missed it.
      */
-    boolean isStopUnconfirmed() {
+    boolean hasDisagreement() {
         return reports.values().stream().anyMatch(report -> (report.reach() == Reach.STOPPED) != stopped);
     }
 

@@ -54,7 +54,7 @@ final class Rollout {
      * Whether this load balancer has just joined and is still asking its peers which versions they use. No new version
      * is activated in the meantime.
      */
-    private boolean asking;
+    private boolean awaitingPeers;
 
     /**
      * How long this load balancer has been sending requests to the current version. This includes any time before the
@@ -66,26 +66,26 @@ final class Rollout {
     private Duration knownFor = Duration.ZERO;
 
     /** Whether there are changes to send to the other load balancers. */
-    private boolean news;
+    private boolean hasUnsentChanges;
 
-    Rollout(String application, RolloutState state, boolean asking) {
+    Rollout(String application, RolloutState state, boolean awaitingPeers) {
         this.application = application;
         this.snapshot = RolloutSnapshot.initial(state);
-        this.asking = asking;
+        this.awaitingPeers = awaitingPeers;
     }
 
     /** Records that the application no longer has any endpoints. */
     void withdraw() {
-        apply(snapshot.replan(state(), List.of(), reports.summary(), asking));
+        apply(snapshot.replan(state(), List.of(), reports.summary(), awaitingPeers));
     }
 
-    void asking(boolean waits) {
-        asking = waits;
+    void awaitingPeers(boolean waits) {
+        awaitingPeers = waits;
         apply(replan(state()));
     }
 
     private RolloutSnapshot replan(RolloutState next) {
-        return snapshot.replan(next, snapshot.offered(), reports.summary(), asking);
+        return snapshot.replan(next, snapshot.offered(), reports.summary(), awaitingPeers);
     }
 
     /** Puts a snapshot into effect, and returns whether the set of versions that get requests has changed. */
@@ -102,13 +102,13 @@ final class Rollout {
         if (plan().current().equals(state().current()) && !state().isGuess()) {
             unconfirmedFor = Duration.ZERO;
         }
-        news |= changed;
+        hasUnsentChanges |= changed;
         return changed;
     }
 
     private void change(RolloutState next) {
         if (!next.equals(state())) {
-            news = true;
+            hasUnsentChanges = true;
             apply(replan(next));
         }
     }
@@ -121,7 +121,7 @@ final class Rollout {
         }
         Reach before = reports.here();
         changeReports(() -> reports.tick(elapsed, application, plan(), traffic));
-        news |= before != reports.here() || reports.isStopUnconfirmed();
+        hasUnsentChanges |= before != reports.here() || reports.hasDisagreement();
         if (needsConfirmation()) {
             unconfirmedFor = unconfirmedFor.plus(elapsed);
             // Traffic is going to a version that we chose only provisionally, for example in a failover. Make the
@@ -137,7 +137,7 @@ final class Rollout {
             VersionSample current = traffic.take(application, plan().current());
             VersionSample canary = traffic.take(application, running.canary());
             boolean fit = traffic.isFit(application, running.canary());
-            news |= !fit || current.requests() + canary.requests() > 0;
+            hasUnsentChanges |= !fit || current.requests() + canary.requests() > 0;
             judge(running.withSamples(current, canary, fit, elapsed), now);
         }
     }
@@ -246,7 +246,7 @@ final class Rollout {
         if (better && peerIsBehind && other.since() != RolloutState.GUESSED && canServe(own, merged)) {
             // Our version was already serving before the peer chose a different one, so ours should win. The earliest
             // timestamp wins such a conflict, so set ours just before the peer's.
-            news = true;
+            hasUnsentChanges = true;
             return new Choice(own.version(), own.at(), other.since() - 1);
         }
         if (better) {
@@ -310,8 +310,8 @@ final class Rollout {
 
     /** Returns whether there are changes to send to the peers, and clears that flag. */
     boolean takeUpdates() {
-        boolean had = news;
-        news = false;
+        boolean had = hasUnsentChanges;
+        hasUnsentChanges = false;
         return had;
     }
 

@@ -4,9 +4,9 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Role;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.io.KebabCase;
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.Locale;
 
 /** The actions that can be applied to a version during a rollout. */
 public enum RolloutAction {
@@ -36,7 +36,7 @@ public enum RolloutAction {
 
     /** Returns the action's name in the admin API. */
     public String label() {
-        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        return KebabCase.of(this);
     }
 
     /**

@@ -1,10 +1,10 @@
 package io.scrimplb.app.routing.rollout;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.spec.SplitSpec;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -51,7 +51,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
 
         /** Returns the role's name in the admin API. */
         public String label() {
-            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+            return KebabCase.of(this);
         }
 
         /** Returns whether this role keeps a version from getting requests in normal operation. */

@@ -58,11 +58,11 @@ public record RolloutSnapshot(
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(offer -> all.add(offer.version()));
             peers.serving().forEach(all::addAll);
-            boolean certain = input.settled() && !input.asking() && all.size() == 1;
+            boolean certain = input.settled() && !input.awaitingPeers() && all.size() == 1;
             long since = certain ? input.now().toEpochMilli() : RolloutState.GUESSED;
             next = state.with(new Choice(all.first(), state.choice().at(), since));
         }
-        return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.asking());
+        return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.awaitingPeers());
     }
 
     /**
@@ -70,10 +70,10 @@ public record RolloutSnapshot(
      * measurements of an automatic rollout are carried over only if the same canary version is still at the same step.
      */
     RolloutSnapshot replan(
-            RolloutState nextState, List<OfferedVersion> versions, PeerReports.Summary reports, boolean asking) {
+            RolloutState nextState, List<OfferedVersion> versions, PeerReports.Summary reports, boolean awaitingPeers) {
         RolloutPlan next =
                 versions.isEmpty() ? RolloutPlan.NONE : RolloutPlanner.plan(nextState, versions, reports, plan);
-        if (asking && !plan.serving().containsAll(next.serving())) {
+        if (awaitingPeers && !plan.serving().containsAll(next.serving())) {
             next = RolloutPlanner.undecided(nextState, versions);
         }
         ApplicationVersion canary =

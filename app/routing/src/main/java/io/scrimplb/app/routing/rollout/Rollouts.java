@@ -34,7 +34,7 @@ public final class Rollouts {
 
     private volatile boolean active;
     private final CompletableFuture<Boolean> firstActive = new CompletableFuture<>();
-    private boolean asking;
+    private boolean awaitingPeers;
     private Runnable onServingChanged = () -> {};
 
     /** Supplies request measurements and endpoint health for each version. */
@@ -102,9 +102,9 @@ public final class Rollouts {
      *
      * @param waits true to pause, false to resume
      */
-    public void asking(boolean waits) {
-        asking = waits;
-        known.values().forEach(rollout -> rollout.asking(waits));
+    public void awaitingPeers(boolean waits) {
+        awaitingPeers = waits;
+        known.values().forEach(rollout -> rollout.awaitingPeers(waits));
     }
 
     /** Returns the current rollouts for the routing planner. Later changes to this object do not affect the result. */
@@ -113,7 +113,7 @@ public final class Rollouts {
         for (var entry : known.entrySet()) {
             snapshots.put(entry.getKey(), entry.getValue().snapshot());
         }
-        return new RolloutInput(Collections.unmodifiableMap(snapshots), asking, settled, now);
+        return new RolloutInput(Collections.unmodifiableMap(snapshots), awaitingPeers, settled, now);
     }
 
     /**
@@ -128,7 +128,7 @@ public final class Rollouts {
         for (var entry : decided.entrySet()) {
             expected.remove(entry.getKey());
             Rollout rollout =
-                    known.computeIfAbsent(entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, asking));
+                    known.computeIfAbsent(entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, awaitingPeers));
             if (rollout.apply(entry.getValue())) {
                 onServingChanged.run();
             }
@@ -239,7 +239,7 @@ public final class Rollouts {
     public boolean received(String from, RolloutMessage message) {
         Rollout rollout = known.get(message.application());
         if (rollout == null) {
-            rollout = new Rollout(message.application(), message.state(), asking);
+            rollout = new Rollout(message.application(), message.state(), awaitingPeers);
             expect(message.application(), rollout);
         }
         RolloutStatus before = rollout.snapshot().status();

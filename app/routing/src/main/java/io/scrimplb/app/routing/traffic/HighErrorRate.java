@@ -169,8 +169,9 @@ public final class HighErrorRate {
             Function<EndpointStatus, Rates> rates) {
         Rates unwanted = all.unwanted(causes);
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
-        boolean endpointFailing =
-                blamed.filter(endpoint -> rates.apply(endpoint).share() > ENDPOINT_ERROR_LIMIT).isPresent();
+        boolean endpointFailing = blamed.filter(
+                        endpoint -> rates.apply(endpoint).share() > ENDPOINT_ERROR_LIMIT)
+                .isPresent();
         // Report nothing if the failing endpoint has just been taken out of service. The problem is solved, although
         // the rates still include that endpoint's errors.
         boolean alreadyEjected = blamed.filter(endpoint -> !endpoint.serves()).isPresent();

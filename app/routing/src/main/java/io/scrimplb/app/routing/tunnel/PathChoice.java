@@ -33,21 +33,21 @@ final class PathChoice<E> {
         NONE
     }
 
-    private static final class Way {
+    private static final class ProbeState {
         private boolean direct;
         private int rounds;
         private long probedNanos;
     }
 
-    private final Map<E, Way> ways = new LinkedHashMap<>();
+    private final Map<E, ProbeState> states = new LinkedHashMap<>();
 
     boolean isDirect(E endpoint) {
-        Way way = ways.get(endpoint);
-        return way != null && way.direct;
+        ProbeState state = states.get(endpoint);
+        return state != null && state.direct;
     }
 
     boolean isAnyDirect() {
-        return ways.values().stream().anyMatch(way -> way.direct);
+        return states.values().stream().anyMatch(state -> state.direct);
     }
 
     /**
@@ -55,17 +55,17 @@ final class PathChoice<E> {
      * connection succeeds.
      */
     void endpoints(Set<E> next) {
-        ways.keySet().retainAll(next);
+        states.keySet().retainAll(next);
         for (E endpoint : next) {
-            if (ways.size() < MAX_PROBED) {
-                ways.computeIfAbsent(endpoint, unknown -> new Way());
+            if (states.size() < MAX_PROBED) {
+                states.computeIfAbsent(endpoint, unknown -> new ProbeState());
             }
         }
     }
 
     /** Discards all probe results, so that every endpoint uses the tunnel again. */
     void reset() {
-        ways.replaceAll((endpoint, before) -> new Way());
+        states.replaceAll((endpoint, before) -> new ProbeState());
     }
 
     /**
@@ -75,12 +75,12 @@ final class PathChoice<E> {
      */
     List<E> due(Predicate<E> failing, long nowNanos) {
         List<E> due = new ArrayList<>();
-        ways.forEach((endpoint, way) -> {
-            boolean paused = way.rounds > 0
-                    && nowNanos - way.probedNanos < PAUSE.after(way.rounds).toNanos();
-            if (!paused && (!way.direct || failing.test(endpoint))) {
-                way.rounds = way.direct ? 1 : way.rounds + 1;
-                way.probedNanos = nowNanos;
+        states.forEach((endpoint, state) -> {
+            boolean paused = state.rounds > 0
+                    && nowNanos - state.probedNanos < PAUSE.after(state.rounds).toNanos();
+            if (!paused && (!state.direct || failing.test(endpoint))) {
+                state.rounds = state.direct ? 1 : state.rounds + 1;
+                state.probedNanos = nowNanos;
                 due.add(endpoint);
             }
         });
@@ -93,12 +93,12 @@ final class PathChoice<E> {
      * @return whether the endpoint has now switched between tunneled and direct connections
      */
     boolean answered(E endpoint, Answer answer) {
-        Way way = ways.get(endpoint);
-        if (way == null || answer == Answer.NONE || way.direct == (answer == Answer.DIRECTLY)) {
+        ProbeState state = states.get(endpoint);
+        if (state == null || answer == Answer.NONE || state.direct == (answer == Answer.DIRECTLY)) {
             return false;
         }
-        way.direct = !way.direct;
-        way.rounds = 1;
+        state.direct = !state.direct;
+        state.rounds = 1;
         return true;
     }
 }

@@ -34,14 +34,14 @@ final class TunnelledBackend {
      * @param hostNumber selects the endpoint's host at the far end of the tunnel; see {@link
      *     ApplicationAddresses#hostNumber}
      */
-    record Ways(InetSocketAddress direct, long hostNumber) {
+    record EndpointPaths(InetSocketAddress direct, long hostNumber) {
         InetSocketAddress through(InetAddress tunnel) {
             return new InetSocketAddress(TunnelAddress.behind(tunnel, hostNumber), direct.getPort());
         }
     }
 
     final Member member;
-    final PathChoice<Ways> path = new PathChoice<>();
+    final PathChoice<EndpointPaths> path = new PathChoice<>();
 
     /** The backend's tunnel address, or empty if the tunnel limit has been reached. */
     Optional<InetAddress> address = Optional.empty();
@@ -75,8 +75,8 @@ final class TunnelledBackend {
         direct = findDirectAddress();
         sharedNetworks =
                 isUnrestrictedOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
-        Set<Ways> candidates = new LinkedHashSet<>();
-        next.applications().forEach(application -> ways(application).ifPresent(candidates::add));
+        Set<EndpointPaths> candidates = new LinkedHashSet<>();
+        next.applications().forEach(application -> paths(application).ifPresent(candidates::add));
         path.endpoints(candidates);
     }
 
@@ -135,20 +135,20 @@ final class TunnelledBackend {
 
     private boolean isDirect(Application application) {
         return isInSharedNetwork(application)
-                || ways(application).filter(path::isDirect).isPresent();
+                || paths(application).filter(path::isDirect).isPresent();
     }
 
     /**
      * Returns the two ways to reach an endpoint, directly and through the tunnel, so that a probe can choose between
      * them. Returns empty if there is nothing to probe, as with UDP.
      */
-    private Optional<Ways> ways(Application application) {
+    private Optional<EndpointPaths> paths(Application application) {
         String own = application.host();
         return direct.filter(backend ->
                         application.hasPort() && application.protocol().usesTcp() && !isInSharedNetwork(application))
                 .flatMap(backend ->
                         own == null ? direct : IpLiteral.parse(own).filter(host -> meansTheSame(host, backend)))
-                .map(host -> new Ways(
+                .map(host -> new EndpointPaths(
                         new InetSocketAddress(host, application.applicationPort()),
                         ApplicationAddresses.hostNumber(application)));
     }

@@ -197,15 +197,15 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
                 && hub.ends(tunnel).filter(backend::isConfirmedBy).isEmpty()) {
             return;
         }
-        Map<TunnelledBackend.Ways, CompletableFuture<Answer>> answers = new HashMap<>();
-        for (var ways :
+        Map<TunnelledBackend.EndpointPaths, CompletableFuture<Answer>> answers = new HashMap<>();
+        for (var paths :
                 backend.path.due(endpoint -> failing.contains(Endpoint.label(endpoint.direct())), System.nanoTime())) {
-            boolean inUse = backend.path.isDirect(ways);
+            boolean inUse = backend.path.isDirect(paths);
             answers.put(
-                    ways,
-                    probe(ways.direct(), Answer.DIRECTLY)
+                    paths,
+                    probe(paths.direct(), Answer.DIRECTLY)
                             .thenCompose(answer -> answer == Answer.NONE && inUse
-                                    ? probe(ways.through(tunnel), Answer.ONLY_THROUGH_TUNNEL)
+                                    ? probe(paths.through(tunnel), Answer.ONLY_THROUGH_TUNNEL)
                                     : CompletableFuture.completedFuture(answer)));
         }
         if (!answers.isEmpty()) {
@@ -240,7 +240,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
     private synchronized void probed(
             TunnelledBackend backend,
             InetAddress direct,
-            Map<TunnelledBackend.Ways, CompletableFuture<Answer>> answers) {
+            Map<TunnelledBackend.EndpointPaths, CompletableFuture<Answer>> answers) {
         backend.probing = false;
         boolean same = backends.get(backend.member.id()) == backend
                 && backend.directAddress().equals(Optional.of(direct));

@@ -60,14 +60,14 @@ class ExplainResourceTest {
                     throw new AssertionError("not asked");
                 },
                 text -> text);
-        CompletableFuture<Void> request = CompletableFuture.runAsync(() -> ask(resource, "10.0.0.7"));
+        CompletableFuture<Void> pending = CompletableFuture.runAsync(() -> ask(resource, "10.0.0.7"));
         first.await();
         Thread other = new Thread(() -> assertThatThrownBy(() -> ask(resource, "10.0.0.8")));
         other.start();
         await().until(() -> other.getState() == Thread.State.BLOCKED);
         end.countDown();
         other.join();
-        assertThat(request).failsWithin(PATIENCE);
+        assertThat(pending).failsWithin(PATIENCE);
     }
 
     private static Reply ask(ExplainResource resource, String client) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
@@ -41,6 +42,7 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -70,7 +72,13 @@ class LeaseServiceTest {
     @BeforeEach
     void start() {
         RegistryPolicy usual = TestCluster.policy(List.of());
-        RegistryPolicy policy = new RegistryPolicy(new ClaimPolicy(List.of(), List.of(), 0, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty()), usual.retention(), usual.forwarding(), usual.forbiddenEndpoints(), SharedConfig.EMPTY);
+        RegistryPolicy policy = new RegistryPolicy(
+                new ClaimPolicy(
+                        List.of(), List.of(), 0, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty()),
+                usual.retention(),
+                usual.forwarding(),
+                usual.forbiddenEndpoints(),
+                SharedConfig.EMPTY);
         control = new ControlLoop(
                 new Registry("lb", policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
                 new ControlOutput() {

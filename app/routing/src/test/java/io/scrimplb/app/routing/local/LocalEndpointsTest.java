@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.proxy.ProxyEngine;
@@ -97,7 +98,14 @@ final class LocalEndpointsTest {
     }
 
     private static LocalTarget files(String path) {
-        return new LocalTarget.Directory(Path.of(path), List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
+        return new LocalTarget.Directory(
+                Path.of(path),
+                List.of("index.html"),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                AllowedDirs.ANY,
+                SiteRules.NONE);
     }
 
     private LocalTarget.UnixSocket socket() {

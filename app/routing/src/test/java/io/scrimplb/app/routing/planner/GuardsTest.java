@@ -412,8 +412,8 @@ class GuardsTest {
         run("one");
         var https = new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(8080), 8443, true, false);
 
-        cluster.registry.policy(TestCluster.policy(
-                new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), 8443, ApplicationDefaults.BUILT_IN, https, Optional.empty())));
+        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS, List.of(), 8443, ApplicationDefaults.BUILT_IN, https, Optional.empty())));
 
         assertThat(cluster.routes()).containsExactly("8443 a.test / site", "8443 a.test /admin scrimp:closed");
     }

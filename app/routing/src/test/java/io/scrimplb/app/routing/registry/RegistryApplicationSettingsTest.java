@@ -5,7 +5,6 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.config.settings.SharedConfig;
@@ -16,13 +15,11 @@ import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
-import io.scrimplb.proxy.spec.EndpointTimeouts;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.net.InetAddress;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
@@ -61,7 +58,13 @@ final class RegistryApplicationSettingsTest {
 
     private TestCluster with(ListenerTlsPolicy tls, SharedConfig shared) {
         cluster.registry.policy(new RegistryPolicy(
-                new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), tls.on() ? 443 : TestCluster.DEFAULT_PORT, ApplicationDefaults.BUILT_IN.with(shared), tls, Optional.empty()),
+                new ClaimPolicy(
+                        TestCluster.LISTEN_PORTS,
+                        List.of(),
+                        tls.on() ? 443 : TestCluster.DEFAULT_PORT,
+                        ApplicationDefaults.BUILT_IN.with(shared),
+                        tls,
+                        Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
                 new RegistryPolicy.Forwarding(
                         InetAddress.getLoopbackAddress(),

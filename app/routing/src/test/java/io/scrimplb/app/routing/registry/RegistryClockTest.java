@@ -4,11 +4,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.planner.RegistryPolicy;
-import io.scrimplb.membership.Claims;
-import io.scrimplb.membership.PortRange;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,7 +13,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** What happens to times that run when the clock of the machine is set. */
 class RegistryClockTest {
     private static final Duration MOMENT = Duration.ofSeconds(1);
-
 
     private final TestCluster cluster = new TestCluster();
 

@@ -80,7 +80,13 @@ final class RegistrySettingsTest {
     void anApplicationThatRepeatsTheDefaultPolicyGetsItWithItsParameters() throws Exception {
         LoadedConfig config = new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_STICKY", "true"), List.of())
                 .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
-        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), TestCluster.DEFAULT_PORT, config.config().loadBalancer().defaults(), ListenerTlsPolicy.OFF, Optional.empty())));
+        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS,
+                List.of(),
+                TestCluster.DEFAULT_PORT,
+                config.config().loadBalancer().defaults(),
+                ListenerTlsPolicy.OFF,
+                Optional.empty())));
 
         cluster.backend("web1", shop(ApplicationProtocol.HTTP, "{\"sticky\":true}"));
 

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.certificates.CertificateRegistry;
 import io.scrimplb.app.core.certificates.CertificateSource;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationOptions.BackendTls;
@@ -47,7 +48,13 @@ class RegistryTlsTest {
     private final CertificateRegistry board = new CertificateRegistry(Clock.systemUTC());
 
     private static RegistryPolicy policy(ListenerTlsPolicy tls, int defaultPort, String... allowedDomains) {
-        return TestCluster.policy(new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(allowedDomains), defaultPort, ApplicationDefaults.BUILT_IN, tls, Optional.empty()));
+        return TestCluster.policy(new ClaimPolicy(
+                TestCluster.LISTEN_PORTS,
+                List.of(allowedDomains),
+                defaultPort,
+                ApplicationDefaults.BUILT_IN,
+                tls,
+                Optional.empty()));
     }
 
     /** With a certificate, as after a reload. */
@@ -148,7 +155,19 @@ class RegistryTlsTest {
         RegistryPolicy nobodyTrusted = policy(ON, 443);
         RegistryPolicy.Forwarding plain = nobodyTrusted.forwarding();
 
-        cluster.registry.policy(new RegistryPolicy(nobodyTrusted.claims(), nobodyTrusted.retention(), new RegistryPolicy.Forwarding(plain.listenAddress(), plain.limits(), plain.timeouts(), List.of("10.0.0.0/8"), List.of(), List.of(), Optional.empty()), Set.of(), SharedConfig.EMPTY));
+        cluster.registry.policy(new RegistryPolicy(
+                nobodyTrusted.claims(),
+                nobodyTrusted.retention(),
+                new RegistryPolicy.Forwarding(
+                        plain.listenAddress(),
+                        plain.limits(),
+                        plain.timeouts(),
+                        List.of("10.0.0.0/8"),
+                        List.of(),
+                        List.of(),
+                        Optional.empty()),
+                Set.of(),
+                SharedConfig.EMPTY));
 
         assertThat(listeners()).containsExactly("80 http to 443", "443 https", "8443 https");
         assertThat(cluster.routes())

@@ -7,18 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Announcement;
-import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.proxy.spec.ListenerSpec;
-import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TcpListenerSpec;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Random;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** What a backend with a join token gets. */
@@ -89,8 +83,8 @@ class RegistryTokenTest {
     @Test
     void byDefaultATokenGetsAnUnusualPortOnlyIfItNamesIt() {
         TestCluster usual = new TestCluster(List.of());
-        usual.registry.policy(TestCluster.policy(
-                new ClaimPolicy(List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty())));
+        usual.registry.policy(TestCluster.policy(new ClaimPolicy(
+                List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty())));
         usual.limited("named", ports(PortRange.of(2222)), httpAt(2222, "git", "git.example.com"));
         usual.limited("unnamed", domains("*"), httpAt(22, "ssh", "ssh.example.com"));
 

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -39,14 +40,20 @@ final class RegistryUdpTest {
 
     private void configure(boolean http3, Optional<InetSocketAddress> nameServer) {
         var tls = new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.empty(), 443, true, http3);
-        cluster.registry.policy(new RegistryPolicy(new ClaimPolicy(TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls, Optional.empty()), RegistryPolicy.Retention.defaults(), new RegistryPolicy.Forwarding(
+        cluster.registry.policy(new RegistryPolicy(
+                new ClaimPolicy(
+                        TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls, Optional.empty()),
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
                         TestCluster.address("0.0.0.0"),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),
                         List.of(),
                         List.of(),
-                        nameServer), Set.of(), SharedConfig.EMPTY));
+                        nameServer),
+                Set.of(),
+                SharedConfig.EMPTY));
     }
 
     private List<String> problems() {

@@ -94,18 +94,37 @@ public final class TestCluster {
     }
 
     public static RegistryPolicy policy(List<String> allowedDomains) {
-        return policy(new ClaimPolicy(LISTEN_PORTS, allowedDomains, DEFAULT_PORT, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty()));
+        return policy(new ClaimPolicy(
+                LISTEN_PORTS,
+                allowedDomains,
+                DEFAULT_PORT,
+                ApplicationDefaults.BUILT_IN,
+                ListenerTlsPolicy.OFF,
+                Optional.empty()));
     }
 
     /** A policy with defaults for everything else. */
     public static RegistryPolicy policy(ClaimPolicy claims) {
-        return new RegistryPolicy(claims, RegistryPolicy.Retention.defaults(), new RegistryPolicy.Forwarding(InetAddress.getLoopbackAddress(), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of(), List.of(), List.of(), Optional.empty()), Set.of(), SharedConfig.EMPTY);
+        return new RegistryPolicy(
+                claims,
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
+                        InetAddress.getLoopbackAddress(),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Optional.empty()),
+                Set.of(),
+                SharedConfig.EMPTY);
     }
 
     /** The default policy, with an endpoint that nobody may announce. */
     public static RegistryPolicy forbidding(InetSocketAddress endpoint) {
         RegistryPolicy plain = policy(List.of());
-        return new RegistryPolicy(plain.claims(), plain.retention(), plain.forwarding(), Set.of(endpoint), SharedConfig.EMPTY);
+        return new RegistryPolicy(
+                plain.claims(), plain.retention(), plain.forwarding(), Set.of(endpoint), SharedConfig.EMPTY);
     }
 
     public static InetAddress address(String literal) {

@@ -20,7 +20,9 @@ final class HighErrorRateTest {
     private final Map<EndpointStatus, Rates> endpoints = new LinkedHashMap<>();
 
     private void endpoint(String address, double requests, double errors, Map<EndpointFact, Instant> facts) {
-        endpoints.put(new EndpointStatus("static", address, 100, null, false, 0, facts, ""), new Rates(requests, errors));
+        endpoints.put(
+                new EndpointStatus("static", address, 100, null, false, 0, facts, "", EndpointStatus.Origin.NONE, null),
+                new Rates(requests, errors));
     }
 
     private Optional<Problem> judge(double errors, Map<ErrorCause, Double> causes) {

@@ -207,7 +207,7 @@ final class TunnelledBackendsTest {
         assertThat(vpn.applicationPort()).isEqualTo(shop.applicationPort());
         pi.address = Optional.of(TunnelAddress.of(1));
 
-        pi.path.due(ways -> false, 0).forEach(ways -> pi.path.answered(ways, PathChoice.Answer.DIRECTLY));
+        pi.path.due(paths -> false, 0).forEach(paths -> pi.path.answered(paths, PathChoice.Answer.DIRECTLY));
         List<Application> passed = new ArrayList<>();
         pi.announceTo(new AnnouncementEvents() {
             @Override

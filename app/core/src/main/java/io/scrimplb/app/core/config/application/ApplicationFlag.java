@@ -1,22 +1,18 @@
 package io.scrimplb.app.core.config.application;
 
-import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
-import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
-import io.scrimplb.app.model.schema.SchemaReader;
-import io.scrimplb.app.model.schema.Values;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -79,7 +75,7 @@ public record ApplicationFlag(
      */
     public String text() {
         StringBuilder text = new StringBuilder(name + "=" + target);
-        separateProtocol().ifPresent(named -> text.append('/').append(ConfigNames.of(named)));
+        separateProtocol().ifPresent(named -> text.append('/').append(KebabCase.of(named)));
         listenPort.ifPresent(port -> text.append('@').append(port));
         routes().forEach(route -> text.append(',').append(route));
         return text.toString();
@@ -95,23 +91,6 @@ public record ApplicationFlag(
             (paths.isEmpty() ? List.of("") : paths).forEach(path -> routes.add(domain + path));
         }
         return routes;
-    }
-
-    /**
-     * Converts this flag to a definition, validating it like an application in a file.
-     *
-     * @throws IllegalArgumentException with a one-line message if the flag is invalid
-     */
-    public Application toConfig() {
-        ProblemList problems = new ProblemList();
-        Optional<Values> values = new SchemaReader(problems, (key, siblings) -> key.type())
-                .read(ApplicationSchema.APPLICATION, toNode(new ValueOrigin.Flag(name)), "");
-        values.ifPresent(read -> new ApplicationChecks(problems).checkApplications(List.of(read)));
-        if (!problems.isEmpty()) {
-            throw new IllegalArgumentException(problems.list().get(0).toString());
-        }
-        return ApplicationSchema.toConfigs(values.orElseThrow(), AllowedDirs.ANY)
-                .get(0);
     }
 
     /**
@@ -182,7 +161,7 @@ public record ApplicationFlag(
         }
         separateProtocol()
                 .ifPresent(named ->
-                        values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, ConfigNames.of(named))));
+                        values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, KebabCase.of(named))));
         listenPort.ifPresent(
                 port -> values.put(ApplicationSchema.LISTEN_PORT.name(), Scalar.of(origin, Integer.toString(port))));
         values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));

@@ -19,17 +19,15 @@ final class HandoverMessages {
      * The first message in each direction.
      *
      * @param ready whether the sender is ready for clients
-     * @param holds whether the sender answers a request for its {@link Holds}
      */
     @Json.EmptyIfMissing
-    record Greeting(int protocol, String version, long pid, boolean ready, boolean holds) {
+    record Greeting(int protocol, String version, long pid, boolean ready) {
         static Greeting of(String version, boolean ready) {
             return new Greeting(
                     HandoverConnection.PROTOCOL,
                     version,
                     ProcessHandle.current().pid(),
-                    ready,
-                    true);
+                    ready);
         }
     }
 

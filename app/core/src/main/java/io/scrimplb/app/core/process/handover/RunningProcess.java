@@ -60,7 +60,6 @@ public final class RunningProcess implements AutoCloseable {
     private final Path directory;
     private final HandoverConnection connection;
     private final boolean ready;
-    private final boolean reportsHolds;
     private final Optional<ProcessHandle> process;
     private boolean ended;
     private boolean silent;
@@ -70,8 +69,7 @@ public final class RunningProcess implements AutoCloseable {
         this.directory = directory;
         this.connection = connection;
         this.ready = welcome.ready();
-        this.reportsHolds = welcome.holds();
-    }
+        }
 
     /**
      * Finds the process that uses a state directory and asks whether it can be replaced.
@@ -193,7 +191,7 @@ public final class RunningProcess implements AutoCloseable {
         long start = System.nanoTime();
         long quietAt = start;
         boolean logged = false;
-        while (reportsHolds && !enough.getAsBoolean()) {
+        while ( !enough.getAsBoolean()) {
             List<String> held = held();
             long now = System.nanoTime();
             if (held.isEmpty() && now - quietAt >= 0) {

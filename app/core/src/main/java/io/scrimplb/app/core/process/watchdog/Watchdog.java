@@ -40,7 +40,7 @@ public final class Watchdog implements AutoCloseable {
     static final int STUCK_CHECKS = 120;
 
     /** A healthy process is checked ten times less often, because each check wakes every monitored thread. */
-    private static final int IDLE_CHECK_PERIODS = 10;
+    private static final int HEALTHY_CHECK_PERIODS = 10;
 
     private static final String LOGGING = "org.slf4j.";
 
@@ -93,15 +93,15 @@ public final class Watchdog implements AutoCloseable {
     private void run() {
         while (!closed) {
             LockSupport.parkNanos(PERIOD_NANOS);
-            if (isIdle()) {
-                LockSupport.parkNanos((IDLE_CHECK_PERIODS - 1) * PERIOD_NANOS);
+            if (isHealthy()) {
+                LockSupport.parkNanos((HEALTHY_CHECK_PERIODS - 1) * PERIOD_NANOS);
             }
             check();
         }
     }
 
     /** Returns whether all threads have responded and memory is plentiful. Does not allocate. */
-    private boolean isIdle() {
+    private boolean isHealthy() {
         for (int i = 0; i < threads.size(); i++) {
             if (!threads.get(i).answered()) {
                 return false;

@@ -33,8 +33,7 @@ class ApplicationFlagTest {
 
     @Test
     void theCertificateOfAUrlHasToBeForItsHost() {
-        var application = ApplicationFlag.parse("nas=https://nas.lan:5001,nas.example.com")
-                .toConfig();
+        var application = TestFlags.toConfig(ApplicationFlag.parse("nas=https://nas.lan:5001,nas.example.com"));
 
         assertThat(application.protocol().label()).isEqualTo("https");
         assertThat(application.options().backendTls().serverName()).isEqualTo("nas.lan");
@@ -66,8 +65,8 @@ class ApplicationFlagTest {
 
     @Test
     void readsPathsAndAHost() {
-        Application wiki = ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki")
-                .toConfig();
+        Application wiki =
+                TestFlags.toConfig(ApplicationFlag.parse("wiki=10.0.0.7:8082/https,a.test/wiki,b.test/wiki"));
 
         assertThat(wiki.domains()).containsExactly("a.test", "b.test");
         assertThat(wiki.paths()).containsExactly("/wiki");
@@ -88,7 +87,7 @@ class ApplicationFlagTest {
     void itsTextMeansTheSame(String written) {
         ApplicationFlag flag = ApplicationFlag.parse(written);
 
-        assertThat(ApplicationFlag.parse(flag.text()).toConfig()).isEqualTo(flag.toConfig());
+        assertThat(TestFlags.toConfig(ApplicationFlag.parse(flag.text()))).isEqualTo(TestFlags.toConfig(flag));
     }
 
     @ParameterizedTest
@@ -123,7 +122,8 @@ class ApplicationFlagTest {
         "[::ffff:1.2.3.4], 1.2.3.4"
     })
     void anAddressIsNormalizedAsInAUrl(String written, String host) {
-        assertThat(ApplicationFlag.parse("a=[::1]:80," + written).toConfig().domains())
+        assertThat(TestFlags.toConfig(ApplicationFlag.parse("a=[::1]:80," + written))
+                        .domains())
                 .containsExactly(host);
         assertThat(ApplicationFlag.parseChange("a=" + written + "/b").routes()).containsExactly(host + "/b");
     }

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edits;
 import io.scrimplb.app.core.store.Revision;

@@ -7,7 +7,6 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.peers.SimulatedFleet;
 import io.scrimplb.app.core.peers.SimulatedFleet.Host;
 import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.store.ConfigurationRules;
 import io.scrimplb.app.core.store.Document;
 import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;

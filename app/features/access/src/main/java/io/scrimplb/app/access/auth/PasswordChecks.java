@@ -5,7 +5,7 @@ import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -142,7 +142,7 @@ public final class PasswordChecks implements AutoCloseable {
         this.creditedNanos = nanoTime.getAsLong();
         new SecureRandom().nextBytes(key);
         for (Verdict verdict : Verdict.values()) {
-            counts.put(verdict, context.metrics().counter(PASSWORD_CHECKS, "result", ConfigNames.of(verdict)));
+            counts.put(verdict, context.metrics().counter(PASSWORD_CHECKS, "result", KebabCase.of(verdict)));
         }
     }
 

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
  * @param sessionTimes the session lifetime, keyed by rule ID
  */
 public record ConsoleConfig(
-        Optional<String> domain, Optional<LoginConfig> login, List<People> roles, Map<String, Duration> sessionTimes)
+        Optional<String> domain, Optional<LoginConfig> login, List<RoleMembers> roles, Map<String, Duration> sessionTimes)
         implements RoutingHints {
     /**
      * Lifetime of a session started through forward auth. OpenID Connect uses its {@code session-time} setting instead.
@@ -39,20 +39,20 @@ public record ConsoleConfig(
      * @param users maps each user name to its password hash
      * @param emails the allowed addresses, in the format used by {@link AuthSpec}
      */
-    public record People(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
+    public record RoleMembers(boolean operators, Map<String, String> users, List<String> emails, List<String> groups) {}
 
     /** @param roles the people in each role, operators first */
-    static ConsoleConfig of(Optional<String> domain, Optional<LoginConfig> login, List<People> roles) {
+    static ConsoleConfig of(Optional<String> domain, Optional<LoginConfig> login, List<RoleMembers> roles) {
         Duration ofLogin = login.isPresent() && login.get().kind() instanceof LoginConfig.Oidc oidc
                 ? oidc.sessionTime()
                 : FORWARD_SESSION_TIME;
         Map<String, Duration> times = new HashMap<>();
-        for (People people : roles) {
-            people.users()
+        for (RoleMembers members : roles) {
+            members.users()
                     .keySet()
-                    .forEach(name -> times.put(passwordRule(people, name), ConsoleSessions.SESSION_TIME));
-            people.emails().forEach(email -> times.put(loginRule(login, people, "email", email), ofLogin));
-            people.groups().forEach(group -> times.put(loginRule(login, people, "group", group), ofLogin));
+                    .forEach(name -> times.put(passwordRule(members, name), ConsoleSessions.SESSION_TIME));
+            members.emails().forEach(email -> times.put(loginRule(login, members, "email", email), ofLogin));
+            members.groups().forEach(group -> times.put(loginRule(login, members, "group", group), ofLogin));
         }
         return new ConsoleConfig(domain, login, List.copyOf(roles), Map.copyOf(times));
     }
@@ -65,7 +65,7 @@ public record ConsoleConfig(
     /** Returns the password hashes of all users, keyed by name. */
     public Map<String, String> hashes() {
         Map<String, String> hashes = new HashMap<>();
-        roles.forEach(people -> hashes.putAll(people.users()));
+        roles.forEach(members -> hashes.putAll(members.users()));
         return Map.copyOf(hashes);
     }
 
@@ -82,9 +82,9 @@ public record ConsoleConfig(
     /** Returns the user with the given name. The caller must already have verified the password. */
     public Optional<User> withPassword(String name) {
         return roles.stream()
-                .filter(people -> people.users().containsKey(name))
+                .filter(members -> members.users().containsKey(name))
                 .findFirst()
-                .map(people -> new User(name, people.operators(), passwordRule(people, name)));
+                .map(members -> new User(name, members.operators(), passwordRule(members, name)));
     }
 
     /**
@@ -97,14 +97,14 @@ public record ConsoleConfig(
         String allowed = name.replaceAll("^[^\\p{L}\\p{N}]+", "").replaceAll("[^\\p{L}\\p{N}._@+-]", "_");
         String shown = allowed.isEmpty() ? "user" : allowed.substring(0, Math.min(allowed.length(), MAX_NAME_CHARS));
         return roles.stream()
-                .flatMap(people -> Stream.concat(
-                                people.emails().stream()
+                .flatMap(members -> Stream.concat(
+                                members.emails().stream()
                                         .filter(wanted -> AuthSpec.coversEmail(wanted, email))
-                                        .map(wanted -> loginRule(login, people, "email", wanted)),
-                                people.groups().stream()
+                                        .map(wanted -> loginRule(login, members, "email", wanted)),
+                                members.groups().stream()
                                         .filter(groups::contains)
-                                        .map(group -> loginRule(login, people, "group", group)))
-                        .map(rule -> new User(shown, people.operators(), rule)))
+                                        .map(group -> loginRule(login, members, "group", group)))
+                        .map(rule -> new User(shown, members.operators(), rule)))
                 .findFirst();
     }
 
@@ -118,16 +118,16 @@ public record ConsoleConfig(
      * Returns the access rule ID for a user who logs in with a password. Sessions are tied to this ID. Changing the
      * password changes the ID, which logs the user out.
      */
-    private static String passwordRule(People people, String name) {
-        return rule(people, "user " + name + " " + people.users().get(name));
+    private static String passwordRule(RoleMembers members, String name) {
+        return rule(members, "user " + name + " " + members.users().get(name));
     }
 
-    private static String loginRule(Optional<LoginConfig> login, People people, String kind, String entry) {
-        return rule(people, kind + " " + login.map(LoginConfig::name).orElse("") + " " + entry);
+    private static String loginRule(Optional<LoginConfig> login, RoleMembers members, String kind, String entry) {
+        return rule(members, kind + " " + login.map(LoginConfig::name).orElse("") + " " + entry);
     }
 
-    private static String rule(People people, String entry) {
-        byte[] text = (people.operators() + " " + entry).getBytes(StandardCharsets.UTF_8);
+    private static String rule(RoleMembers members, String entry) {
+        byte[] text = (members.operators() + " " + entry).getBytes(StandardCharsets.UTF_8);
         return JdkCrypto.hex(JdkCrypto.sha256(text)).substring(0, 32);
     }
 }

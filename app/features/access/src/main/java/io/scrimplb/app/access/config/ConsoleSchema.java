@@ -59,14 +59,14 @@ public final class ConsoleSchema implements ConfigSection {
             new ListType<>("groups", ScalarTypes.TEXT),
             "Groups whose members have this role. The members need not also be listed in 'emails'.");
 
-    private static final ObjectType PEOPLE = ObjectType.optional(USERS, EMAILS, GROUPS);
+    private static final ObjectType ROLE_MEMBERS = ObjectType.optional(USERS, EMAILS, GROUPS);
 
     private static final Key<Values> OPERATORS = Key.of(
             "operators",
-            PEOPLE,
+            ROLE_MEMBERS,
             "Users who can change all settings, invite machines and add applications on this machine.");
 
-    private static final Key<Values> VIEWERS = Key.of("viewers", PEOPLE, "Users with read-only access.");
+    private static final Key<Values> VIEWERS = Key.of("viewers", ROLE_MEMBERS, "Users with read-only access.");
 
     private static final Key<Values> CONSOLE = Key.of(
             "console",
@@ -96,10 +96,10 @@ public final class ConsoleSchema implements ConfigSection {
             return;
         }
         List<LoginConfig> logins = LoginSchema.logins(root);
-        List<ConsoleConfig.People> roles = roles(console);
+        List<ConsoleConfig.RoleMembers> roles = roles(console);
         Set<String> names = new HashSet<>();
         roles.stream()
-                .flatMap(people -> people.users().keySet().stream())
+                .flatMap(members -> members.users().keySet().stream())
                 .filter(name -> !names.add(name))
                 .forEach(name -> problems.add(
                         console, VIEWERS, name + " is also listed as an operator; remove one of the entries"));
@@ -109,7 +109,7 @@ public final class ConsoleSchema implements ConfigSection {
                         console, DOMAIN, "is already used by the login " + login.name() + "; choose another domain"));
         boolean hasRules = roles.stream()
                 .anyMatch(
-                        people -> !people.emails().isEmpty() || !people.groups().isEmpty());
+                        members -> !members.emails().isEmpty() || !members.groups().isEmpty());
         if (console.has(LOGIN)) {
             loginFault(console, login(console, logins), hasRules)
                     .ifPresent(fault -> problems.add(console, LOGIN, fault));
@@ -145,12 +145,12 @@ public final class ConsoleSchema implements ConfigSection {
                 .findFirst();
     }
 
-    private static List<ConsoleConfig.People> roles(Values console) {
-        List<ConsoleConfig.People> roles = new ArrayList<>();
+    private static List<ConsoleConfig.RoleMembers> roles(Values console) {
+        List<ConsoleConfig.RoleMembers> roles = new ArrayList<>();
         for (Key<Values> role : List.of(OPERATORS, VIEWERS)) {
             console.find(role)
-                    .ifPresent(people -> roles.add(new ConsoleConfig.People(
-                            role.equals(OPERATORS), people.need(USERS), people.need(EMAILS), people.need(GROUPS))));
+                    .ifPresent(members -> roles.add(new ConsoleConfig.RoleMembers(
+                            role.equals(OPERATORS), members.need(USERS), members.need(EMAILS), members.need(GROUPS))));
         }
         return roles;
     }

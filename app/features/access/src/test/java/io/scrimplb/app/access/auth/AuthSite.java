@@ -15,6 +15,7 @@ import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.core.config.load.ConfigLoader;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
@@ -153,14 +154,25 @@ final class AuthSite implements AutoCloseable {
 
     synchronized AuthSite configure(String keys, ListenerTlsPolicy tls) throws IOException, ConfigException {
         LoadBalancerConfig config = load(directory, keys).config().loadBalancer();
-        cluster.registry.policy(new RegistryPolicy(new ClaimPolicy(config.allowedListenPorts(), List.of(), tls.on() ? tls.httpsPort() : TestCluster.DEFAULT_PORT, config.defaults(), tls, Optional.empty()), RegistryPolicy.Retention.defaults(), new RegistryPolicy.Forwarding(
+        cluster.registry.policy(new RegistryPolicy(
+                new ClaimPolicy(
+                        config.allowedListenPorts(),
+                        List.of(),
+                        tls.on() ? tls.httpsPort() : TestCluster.DEFAULT_PORT,
+                        config.defaults(),
+                        tls,
+                        Optional.empty()),
+                RegistryPolicy.Retention.defaults(),
+                new RegistryPolicy.Forwarding(
                         InetAddress.getLoopbackAddress(),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         config.trustedProxies().stream().map(Object::toString).toList(),
                         config.identityProxies().stream().map(Object::toString).toList(),
                         config.logins(),
-                        Optional.empty()), Set.of(), SharedConfig.EMPTY));
+                        Optional.empty()),
+                Set.of(),
+                SharedConfig.EMPTY));
         return apply();
     }
 

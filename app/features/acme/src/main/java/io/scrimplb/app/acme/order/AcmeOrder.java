@@ -246,8 +246,7 @@ final class AcmeOrder {
         };
     }
 
-    private IssuedCertificate finish(Order order)
-            throws AcmeException, OrderFailure, InterruptedException {
+    private IssuedCertificate finish(Order order) throws AcmeException, OrderFailure, InterruptedException {
         order.fetch();
         String url = order.getLocation().toString();
         Optional<KeyPair> kept = keys.get(host, url);

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
@@ -196,7 +196,7 @@ final class DomainValidation {
         return authorization
                 .findChallenge(offered)
                 .orElseThrow(
-                        () -> OrderFailure.authority("the CA does not offer " + ConfigNames.of(type) + " for " + host));
+                        () -> OrderFailure.authority("the CA does not offer " + KebabCase.of(type) + " for " + host));
     }
 
     private static void validate(Authorization authorization, Challenge challenge)

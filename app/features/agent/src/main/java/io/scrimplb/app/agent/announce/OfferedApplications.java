@@ -256,7 +256,7 @@ final class OfferedApplications {
         all.addAll(wanted.hidden());
 
         Set<LocalApplications.Served> targets = new HashSet<>();
-        all.forEach(application -> served(application).ifPresent(targets::add));
+        all.forEach(application -> LocalApplications.Served.of(application).ifPresent(targets::add));
         Map<LocalApplications.Served, Integer> ports = local.serve(targets);
         containers.ifPresent(watcher -> watcher.follow(all));
         hosts.follow(all.stream()
@@ -276,7 +276,7 @@ final class OfferedApplications {
                         AgentProblem.APPLICATION_PORT_RESERVED.of(
                                 arg("application", candidate.name()), arg("port", candidate.applicationPort()))));
             } else {
-                Application application = served(candidate)
+                Application application = LocalApplications.Served.of(candidate)
                         .map(ports::get)
                         .map(candidate::withPort)
                         .orElse(candidate);
@@ -311,10 +311,6 @@ final class OfferedApplications {
             definitionsChanged.run();
         }
         return changed;
-    }
-
-    private static Optional<LocalApplications.Served> served(Application application) {
-        return application.local().map(target -> new LocalApplications.Served(application.name(), target));
     }
 
     /**

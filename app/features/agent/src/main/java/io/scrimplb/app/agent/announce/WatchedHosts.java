@@ -69,7 +69,7 @@ final class WatchedHosts implements AutoCloseable {
      * address or else an IPv4 address. The stored address is also kept if the lookup fails.
      */
     private void lookUp(HostPort host) {
-        boolean news;
+        boolean changed;
         try {
             InetAddress stored = addresses.get(host);
             List<InetAddress> found = Stream.of(resolver.resolve(host.host()))
@@ -78,11 +78,11 @@ final class WatchedHosts implements AutoCloseable {
                     .toList();
             InetAddress chosen = Prober.choose(found, host.port());
             addresses.put(host, chosen);
-            news = unknown.remove(host) || !chosen.equals(stored);
+            changed = unknown.remove(host) || !chosen.equals(stored);
         } catch (UnknownHostException e) {
-            news = unknown.add(host);
+            changed = unknown.add(host);
         }
-        if (news) {
+        if (changed) {
             changed.run();
         }
     }

@@ -9,7 +9,7 @@ import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.app.model.schema.ConfigNames;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
@@ -133,7 +133,7 @@ public final class DockerSchema implements ConfigSection {
         Scalar on = Scalar.of(flag, "true");
         return Optional.of(Mapping.of(
                 flag,
-                labels.equals(ConfigNames.of(Labels.SCRIMP))
+                labels.equals(KebabCase.of(Labels.SCRIMP))
                         ? Map.of(ENABLED.name(), on)
                         : Map.of(ENABLED.name(), on, LABELS.name(), Sequence.ofCommaSeparated(labels, flag))));
     }

@@ -40,7 +40,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      * @param network the container network that the address belongs to, or null
      * @param forwarded whether this is a published port, as created by {@code docker run -p}
      */
-    record Way(
+    record NetworkPath(
             InetSocketAddress address,
             boolean plain,
             @Nullable AddressRange network,
@@ -82,24 +82,24 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      *
      * @param all all containers known to the container engine
      */
-    List<Way> to(Container container, int port, boolean udp, Collection<Container> all) {
+    List<NetworkPath> to(Container container, int port, boolean udp, Collection<Container> all) {
         Container.Networking networking = networking(container, all);
         Optional<Container.Network> inside = ownNetwork(all);
         // If this process itself runs in a container, the host's ports are not on localhost. They are at the gateway
         // address of the container's network.
-        Optional<Way> gateway = inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
+        Optional<NetworkPath> gateway = inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
         if (networking.mode().equals("host")) {
             return inside.isPresent()
                     ? gateway.stream().toList()
                     : Stream.concat(Stream.of(LOOPBACK), interfaces.keySet().stream())
                             .distinct()
-                            .map(host -> new Way(new InetSocketAddress(host, port), true, null, false))
+                            .map(host -> new NetworkPath(new InetSocketAddress(host, port), true, null, false))
                             .toList();
         }
-        List<Way> ways = new ArrayList<>();
+        List<NetworkPath> networkPaths = new ArrayList<>();
         for (Container.Network network : networking.networks()) {
             if (!isolated || inside.isPresent()) {
-                onLink(network.address(), port).ifPresent(ways::add);
+                onLink(network.address(), port).ifPresent(networkPaths::add);
             }
         }
         for (InetSocketAddress bound :
@@ -107,26 +107,26 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
             InetAddress host = bound.getAddress();
             if (!host.isAnyLocalAddress()) {
                 if (inside.isEmpty() || !host.isLoopbackAddress()) {
-                    ways.add(new Way(bound, false, null, true));
+                    networkPaths.add(new NetworkPath(bound, false, null, true));
                 }
             } else if (inside.isPresent()) {
-                gateway.ifPresent(way -> ways.add(new Way(
-                        new InetSocketAddress(way.address().getAddress(), bound.getPort()),
+                gateway.ifPresent(networkPath -> networkPaths.add(new NetworkPath(
+                        new InetSocketAddress(networkPath.address().getAddress(), bound.getPort()),
                         false,
-                        way.network(),
+                        networkPath.network(),
                         true)));
             } else {
                 InetAddress loopback = host instanceof Inet4Address ? LOOPBACK : LOOPBACK6;
-                ways.add(new Way(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
+                networkPaths.add(new NetworkPath(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
         // Without a tunnel, prefer addresses that other machines can reach. Addresses like 127.0.0.1 or Docker's
         // 172.17.0.2 work only on this host.
-        List<Way> everywhere = ways.stream()
-                .filter(way -> way.plain()
-                        || (way.network() == null && !way.address().getAddress().isLoopbackAddress()))
+        List<NetworkPath> everywhere = networkPaths.stream()
+                .filter(networkPath -> networkPath.plain()
+                        || (networkPath.network() == null && !networkPath.address().getAddress().isLoopbackAddress()))
                 .toList();
-        return tunnels || everywhere.isEmpty() ? ways : everywhere;
+        return tunnels || everywhere.isEmpty() ? networkPaths : everywhere;
     }
 
     /**
@@ -157,10 +157,10 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      * Returns a direct route to a container address. Returns empty unless this process is attached to the container's
      * network. Outside that network, the same address could belong to an unrelated machine.
      */
-    private Optional<Way> onLink(InetAddress address, int port) {
+    private Optional<NetworkPath> onLink(InetAddress address, int port) {
         return interfaces.values().stream()
                 .filter(network -> network.contains(address))
                 .findFirst()
-                .map(network -> new Way(new InetSocketAddress(address, port), false, network, false));
+                .map(network -> new NetworkPath(new InetSocketAddress(address, port), false, network, false));
     }
 }

@@ -5,7 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
-import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
+import io.scrimplb.app.agent.containers.ContainerNetworks.NetworkPath;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
@@ -97,10 +97,10 @@ final class ContainerTable {
         /** Whether the container has exited or been paused since it was last inspected. */
         private boolean outdated;
 
-        private final Map<Integer, Way> ways = new HashMap<>();
+        private final Map<Integer, NetworkPath> networkPaths = new HashMap<>();
 
         /** The addresses that were tried without success, keyed by container port. */
-        private final Map<Integer, List<Way>> tried = new HashMap<>();
+        private final Map<Integer, List<NetworkPath>> tried = new HashMap<>();
 
         Entry(Container container, Image image, Instant since) {
             this.image = image;
@@ -113,9 +113,9 @@ final class ContainerTable {
         }
 
         /** Returns the container's address, or empty if it is not ready for requests. */
-        Optional<Way> wayTo(Labelled application) {
-            return Optional.ofNullable(ways.get(application.config().applicationPort()))
-                    .filter(way -> isUp());
+        Optional<NetworkPath> pathTo(Labelled application) {
+            return Optional.ofNullable(networkPaths.get(application.config().applicationPort()))
+                    .filter(networkPath -> isUp());
         }
 
         boolean maySleep() {
@@ -123,8 +123,8 @@ final class ContainerTable {
                     .anyMatch(application -> application.config().sleep().isPresent());
         }
 
-        void forgetWays() {
-            ways.clear();
+        void forgetPaths() {
+            networkPaths.clear();
             tried.clear();
         }
     }
@@ -217,7 +217,7 @@ final class ContainerTable {
                         .networking()
                         .publishedUdp()
                         .equals(before.networking().publishedUdp())) {
-            entry.forgetWays();
+            entry.forgetPaths();
         }
     }
 
@@ -323,7 +323,7 @@ final class ContainerTable {
         if (entry != null) {
             entry.outdated = true;
             entry.signalled = null;
-            entry.forgetWays();
+            entry.forgetPaths();
         }
     }
 
@@ -345,12 +345,12 @@ final class ContainerTable {
                             entry.container,
                             application.config().applicationPort(),
                             !application.config().protocol().usesTcp()))
-                    .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.ways.containsKey(port.number()))
+                    .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.networkPaths.containsKey(port.number()))
                     .forEach(ports::add);
         }
         for (ContainerTarget target : targets) {
             entryOf(target)
-                    .filter(entry -> entry.isUp() && !entry.ways.containsKey(target.port()))
+                    .filter(entry -> entry.isUp() && !entry.networkPaths.containsKey(target.port()))
                     .ifPresent(entry -> ports.add(new Port(entry.container, target.port(), target.udp())));
         }
         return ports;
@@ -362,13 +362,13 @@ final class ContainerTable {
     }
 
     /** Returns the addresses of the targets whose containers are ready. */
-    Map<ContainerTarget, Way> targetAddresses() {
-        Map<ContainerTarget, Way> found = new HashMap<>();
+    Map<ContainerTarget, NetworkPath> targetAddresses() {
+        Map<ContainerTarget, NetworkPath> found = new HashMap<>();
         for (ContainerTarget target : targets) {
             entryOf(target)
                     .filter(Entry::isUp)
-                    .map(entry -> entry.ways.get(target.port()))
-                    .ifPresent(way -> found.put(target, way));
+                    .map(entry -> entry.networkPaths.get(target.port()))
+                    .ifPresent(networkPath -> found.put(target, networkPath));
         }
         return found;
     }
@@ -396,11 +396,11 @@ final class ContainerTable {
      *
      * @param found the address that responded, or empty if none did
      */
-    void searched(Port port, List<Way> tried, Optional<Way> found) {
+    void searched(Port port, List<NetworkPath> tried, Optional<NetworkPath> found) {
         Entry entry = entries.get(port.container().id());
         if (entry != null && entry.isUp() && entry.container.equals(port.container())) {
             entry.tried.put(port.number(), tried);
-            found.ifPresent(way -> entry.ways.put(port.number(), way));
+            found.ifPresent(networkPath -> entry.networkPaths.put(port.number(), networkPath));
         }
     }
 
@@ -441,7 +441,7 @@ final class ContainerTable {
             for (Labelled application : labels.applications()) {
                 String name = application.config().name();
                 definitions.add(withOrigin(
-                        definition(entry.container, application, entry.wayTo(application)), entry.container, labels));
+                        definition(entry.container, application, entry.pathTo(application)), entry.container, labels));
                 trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
                         .ifPresent(problems::add);
                 byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
@@ -473,7 +473,7 @@ final class ContainerTable {
             entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
             if (entry.signalled != null && !now.isBefore(entry.signalled.plus(SIGNAL_IGNORED))) {
                 entry.signalled = null;
-                entry.forgetWays();
+                entry.forgetPaths();
             }
             deleted.removeIf(gone -> gone.labels().service().equals(entry.labels.service()));
         }
@@ -487,7 +487,7 @@ final class ContainerTable {
     private void followReadiness(Map<Entry, ContainerLabels> present, Instant now) {
         Set<String> next = new HashSet<>();
         present.forEach((entry, labels) -> labels.applications().stream()
-                .filter(application -> entry.wayTo(application).isPresent())
+                .filter(application -> entry.pathTo(application).isPresent())
                 .forEach(application -> next.add(application.config().name())));
         ready.forEach(name -> interruptions.put(name, now));
         interruptions.keySet().removeAll(next);
@@ -508,7 +508,7 @@ final class ContainerTable {
         return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
     }
 
-    private Application definition(Container container, Labelled application, Optional<Way> found) {
+    private Application definition(Container container, Labelled application, Optional<NetworkPath> found) {
         NamedEndpoint endpoint =
                 NamedEndpoint.of(ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null);
         if (found.isEmpty()) {
@@ -550,7 +550,7 @@ final class ContainerTable {
         boolean tcp = !target.udp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
-        List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;
+        List<NetworkPath> tried = entry.isUp() && !entry.networkPaths.containsKey(port) ? entry.tried.get(port) : null;
         if (state == State.UNHEALTHY || (state == State.STARTING && late)) {
             AgentProblem code =
                     state == State.UNHEALTHY ? AgentProblem.CONTAINER_UNHEALTHY : AgentProblem.CONTAINER_STILL_STARTING;
@@ -572,7 +572,7 @@ final class ContainerTable {
                         arg(
                                 "addresses",
                                 tried.stream()
-                                        .map(way -> AddressText.of(way.address()))
+                                        .map(networkPath -> AddressText.of(networkPath.address()))
                                         .collect(Collectors.joining(" or "))),
                         arg("port", port)));
     }

@@ -5,7 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.config.DockerConfig;
-import io.scrimplb.app.agent.containers.ContainerNetworks.Way;
+import io.scrimplb.app.agent.containers.ContainerNetworks.NetworkPath;
 import io.scrimplb.app.agent.containers.ContainerTable.Port;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.EngineClient;
@@ -113,7 +113,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile List<String> unconfirmedRoutes = List.of();
     private volatile List<Container> containers = List.of();
-    private volatile Map<ContainerTarget, Way> targetAddresses = Map.of();
+    private volatile Map<ContainerTarget, NetworkPath> targetAddresses = Map.of();
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
@@ -216,10 +216,10 @@ public final class ContainerWatcher implements AutoCloseable {
 
     /** Returns a {@linkplain #follow followed} definition with its container's address, or without a port if the container is not ready. */
     public Application locate(Application definition) {
-        Way way = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
-        return way == null
+        NetworkPath networkPath = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
+        return networkPath == null
                 ? definition.withPort(Application.NO_PORT)
-                : way.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
+                : networkPath.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
     }
 
     /** Schedules an immediate inspection of the given containers. */
@@ -545,11 +545,11 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         var networks = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels);
         table.setOwnNetwork(networks.ownNetwork(table.containers()).map(Container.Network::name));
-        List<Way> ways = networks.to(port.container(), port.number(), port.udp(), table.containers());
-        var unused = (port.udp() ? firstNotClosed(ways) : firstOpen(ways, false))
+        List<NetworkPath> networkPaths = networks.to(port.container(), port.number(), port.udp(), table.containers());
+        var unused = (port.udp() ? firstNotClosed(networkPaths) : firstOpen(networkPaths, false))
                 .thenAcceptAsync(
                         found -> {
-                            table.searched(port, ways, found);
+                            table.searched(port, networkPaths, found);
                             if (found.isPresent()) {
                                 searches.remove(port);
                             } else {
@@ -564,9 +564,9 @@ public final class ContainerWatcher implements AutoCloseable {
      * Returns the first address at which the container's UDP port may be open. A published port ({@code docker run -p})
      * is assumed to be open, because it can work without a visible socket.
      */
-    private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
-        return CompletableFuture.completedFuture(ways.stream()
-                .filter(way -> way.forwarded() || !SocketTable.isUdpPortClosed(way.address()))
+    private static CompletableFuture<Optional<NetworkPath>> firstNotClosed(List<NetworkPath> networkPaths) {
+        return CompletableFuture.completedFuture(networkPaths.stream()
+                .filter(networkPath -> networkPath.forwarded() || !SocketTable.isUdpPortClosed(networkPath.address()))
                 .findFirst());
     }
 
@@ -576,17 +576,17 @@ public final class ContainerWatcher implements AutoCloseable {
      *
      * @param reachable whether the container has already proved reachable by refusing a direct connection
      */
-    private CompletableFuture<Optional<Way>> firstOpen(List<Way> ways, boolean reachable) {
-        if (ways.isEmpty() || (reachable && ways.get(0).forwarded())) {
+    private CompletableFuture<Optional<NetworkPath>> firstOpen(List<NetworkPath> networkPaths, boolean reachable) {
+        if (networkPaths.isEmpty() || (reachable && networkPaths.get(0).forwarded())) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        Way way = ways.get(0);
-        return engine.probe(way.address(), way.forwarded())
+        NetworkPath networkPath = networkPaths.get(0);
+        return engine.probe(networkPath.address(), networkPath.forwarded())
                 .thenCompose(answer -> answer == Answer.OPEN
-                        ? CompletableFuture.completedFuture(Optional.of(way))
+                        ? CompletableFuture.completedFuture(Optional.of(networkPath))
                         : firstOpen(
-                                ways.subList(1, ways.size()),
-                                reachable || (answer == Answer.REFUSED && !way.forwarded())));
+                                networkPaths.subList(1, networkPaths.size()),
+                                reachable || (answer == Answer.REFUSED && !networkPath.forwarded())));
     }
 
     @Override

@@ -80,7 +80,7 @@ final class DeployProgress {
         return nowNanos - stepNanos >= limit.toNanos();
     }
 
-    void say(String line) {
+    void info(String line) {
         log.info("deploy of {}: {}", application, line);
         lines.add(line);
     }
@@ -88,7 +88,7 @@ final class DeployProgress {
     void warn(String line) {
         String warning = "warning: " + line;
         warnings.add(warning);
-        say(warning);
+        info(warning);
     }
 
     void waitsFor(String what) {
@@ -112,7 +112,7 @@ final class DeployProgress {
     }
 
     void end(State result, String line) {
-        say(line);
+        info(line);
         state = result;
         detail = "";
     }

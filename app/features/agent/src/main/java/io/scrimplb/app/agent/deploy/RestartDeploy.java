@@ -74,7 +74,7 @@ final class RestartDeploy implements Deploy {
         affected.put(name, endpoints.get(0));
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
-        progress.say("holding new requests to " + String.join(", ", affected.keySet()));
+        progress.info("holding new requests to " + String.join(", ", affected.keySet()));
     }
 
     @Override
@@ -112,7 +112,7 @@ final class RestartDeploy implements Deploy {
     /** Called when the restart command has exited. Repeated calls have no effect. */
     void commandEnded(boolean succeeded, long nowNanos) {
         if (phase == Phase.RUNNING && !progress.hasEnded()) {
-            progress.say("waiting until " + name + " is healthy");
+            progress.info("waiting until " + name + " is healthy");
             sleepers.wake(name, nowNanos);
             awaitHealth(succeeded ? request.timeout() : RECOVERY, nowNanos);
         }
@@ -169,12 +169,12 @@ final class RestartDeploy implements Deploy {
             int streams =
                     all.stream().mapToInt(report -> report.streams(any -> true)).sum();
             if (streams > 0) {
-                progress.say(DeployProgress.streams(streams) + " open, which the restart will close");
+                progress.info(DeployProgress.streams(streams) + " open, which the restart will close");
             }
             phase = Phase.RUNNING;
             progress.next(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
             containers.ifPresent(service -> {
-                progress.say("restarting the " + service.name());
+                progress.info("restarting the " + service.name());
                 restarted = service.restart();
             });
         }

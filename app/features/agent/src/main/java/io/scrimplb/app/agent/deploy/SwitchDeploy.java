@@ -90,13 +90,13 @@ final class SwitchDeploy implements Deploy {
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
         if (kind != Kind.DECIDED) {
-            progress.say("waiting until " + Release.label(incoming) + " is healthy");
+            progress.info("waiting until " + Release.label(incoming) + " is healthy");
         }
     }
 
-    private static List<Application> without(List<Application> these, List<Application> others) {
+    private static List<Application> without(List<Application> given, List<Application> others) {
         Set<String> targets = others.stream().map(ApplicationTarget::of).collect(Collectors.toSet());
-        return these.stream()
+        return given.stream()
                 .filter(endpoint -> !targets.contains(ApplicationTarget.of(endpoint)))
                 .toList();
     }
@@ -187,7 +187,7 @@ final class SwitchDeploy implements Deploy {
                     Optional.of(before.current().version()).filter(unused -> isCanary),
                     usage);
             if (!version.equals(wanted.version())) {
-                progress.say("its version is named " + version
+                progress.info("its version is named " + version
                         + request.version()
                                 .map(named -> ", because " + named + " was used before")
                                 .orElse(""));
@@ -228,7 +228,7 @@ final class SwitchDeploy implements Deploy {
                         + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
-                progress.say("switched; waiting for the requests in flight to " + Release.label(leaving));
+                progress.info("switched; waiting for the requests in flight to " + Release.label(leaving));
             }
             next(Phase.DRAINING, nowNanos);
         } else if (progress.hasTaken(ANSWER, nowNanos) && decided) {
@@ -265,7 +265,7 @@ final class SwitchDeploy implements Deploy {
                     + request.drainTimeout().toSeconds() + " s");
         }
         if (streams > 0) {
-            progress.say(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
+            progress.info(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
         }
         progress.warnOfOperatorDrain(host, usage);
         Set<String> others = records.usersOf(leaving, host.defined()).keySet();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.core.config.application.ApplicationDirectory;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.application.TestFlags;
 import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
@@ -20,8 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoryApplicationsTest {
-    private static final Application ADMIN =
-            ApplicationFlag.parse("admin=3000,a.test/admin").toConfig();
+    private static final Application ADMIN = TestFlags.toConfig(ApplicationFlag.parse("admin=3000,a.test/admin"));
     private static final Problem BROKEN =
             SettingProblem.VALUE_INVALID.at(new ValueOrigin.InFile("new.scrimp.yaml", 1, 1), "", "is broken");
 

@@ -26,7 +26,7 @@ final class ContainerNetworksTest {
     private boolean udp;
     private boolean tunnels = true;
 
-    private List<String> ways(List<String> interfaces) {
+    private List<String> networkPaths(List<String> interfaces) {
         Map<InetAddress, AddressRange> own = new LinkedHashMap<>();
         interfaces.forEach(text -> own.put(
                 IpLiteral.parse(text.split("/", -1)[0]).orElseThrow(),
@@ -36,7 +36,7 @@ final class ContainerNetworksTest {
                 .toList();
         return new ContainerNetworks(own, isolated, tunnels)
                 .to(all.get(0), 80, udp, all).stream()
-                        .map(way -> way.plain() ? "port " + way.address().getPort() : AddressText.of(way.address()))
+                        .map(networkPath -> networkPath.plain() ? "port " + networkPath.address().getPort() : AddressText.of(networkPath.address()))
                         .distinct()
                         .toList();
     }
@@ -63,7 +63,7 @@ final class ContainerNetworksTest {
         web.withObject("/NetworkSettings/Networks/overlay").put("IPAddress", "10.0.1.2");
         publish("0.0.0.0");
 
-        assertThat(ways(HOST)).containsExactly("172.18.0.2:80", "172.19.0.2:80", "127.0.0.1:8080");
+        assertThat(networkPaths(HOST)).containsExactly("172.18.0.2:80", "172.19.0.2:80", "127.0.0.1:8080");
     }
 
     @Test
@@ -71,19 +71,19 @@ final class ContainerNetworksTest {
         isolated = true;
         udp = true;
         publish("127.0.0.1");
-        assertThat(ways(HOST)).isEmpty();
+        assertThat(networkPaths(HOST)).isEmpty();
 
         web.withObject("/NetworkSettings/Ports").putArray("80/udp").addObject().put("HostPort", "8081");
-        assertThat(ways(HOST)).containsExactly("127.0.0.1:8081");
+        assertThat(networkPaths(HOST)).containsExactly("127.0.0.1:8081");
     }
 
     @Test
     void theHostOfAnIsolatedEngineUsesOnlyPublishedPorts() {
         isolated = true;
-        assertThat(ways(HOST)).isEmpty();
+        assertThat(networkPaths(HOST)).isEmpty();
 
         publish("127.0.0.1");
-        assertThat(ways(HOST)).containsExactly("127.0.0.1:8080");
+        assertThat(networkPaths(HOST)).containsExactly("127.0.0.1:8080");
     }
 
     @Test
@@ -91,11 +91,11 @@ final class ContainerNetworksTest {
         isolated = true;
         List<String> interfaces = backendInAContainer();
         publish("127.0.0.1");
-        assertThat(ways(interfaces)).isEmpty();
+        assertThat(networkPaths(interfaces)).isEmpty();
 
         publish("0.0.0.0");
         web.withObject("/NetworkSettings/Networks/front").put("IPAddress", "172.19.0.2");
-        assertThat(ways(interfaces)).containsExactly("172.19.0.2:80", "172.19.0.1:8080");
+        assertThat(networkPaths(interfaces)).containsExactly("172.19.0.2:80", "172.19.0.1:8080");
     }
 
     @Test
@@ -103,8 +103,8 @@ final class ContainerNetworksTest {
         web.putObject("HostConfig").put("NetworkMode", "host");
         web.remove("NetworkSettings");
 
-        assertThat(ways(HOST)).containsExactly("port 80");
-        assertThat(ways(backendInAContainer())).containsExactly("172.19.0.1:80");
+        assertThat(networkPaths(HOST)).containsExactly("port 80");
+        assertThat(networkPaths(backendInAContainer())).containsExactly("172.19.0.1:80");
     }
 
     @Test
@@ -113,15 +113,15 @@ final class ContainerNetworksTest {
         web.remove("NetworkSettings");
         others.add(container("pod", "172.18.0.7", 1));
 
-        assertThat(ways(HOST)).containsExactly("172.18.0.7:80");
+        assertThat(networkPaths(HOST)).containsExactly("172.18.0.7:80");
     }
 
     @Test
     void withoutTunnelsAPortThatOtherMachinesReachIsPreferred() {
         tunnels = false;
-        assertThat(ways(HOST)).containsExactly("172.18.0.2:80");
+        assertThat(networkPaths(HOST)).containsExactly("172.18.0.2:80");
 
         publish("0.0.0.0");
-        assertThat(ways(HOST)).containsExactly("port 8080");
+        assertThat(networkPaths(HOST)).containsExactly("port 8080");
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.HoldMode;
@@ -44,7 +45,14 @@ class SleepTest {
     /** Otherwise the request that wakes it would reach the fallback without the filters that protect that file. */
     @Test
     void aSleepingDirectoryStillAnnouncesItsIndexFilesAndFallback() {
-        LocalTarget files = new LocalTarget.Directory(Path.of("/srv/blog"), List.of("index.php"), Optional.of("/index.php"), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
+        LocalTarget files = new LocalTarget.Directory(
+                Path.of("/srv/blog"),
+                List.of("index.php"),
+                Optional.of("/index.php"),
+                false,
+                Optional.empty(),
+                AllowedDirs.ANY,
+                SiteRules.NONE);
         host = new SimulatedHost(Optional.empty());
         host.running = false;
         host.define(BLOG.withTarget(files));

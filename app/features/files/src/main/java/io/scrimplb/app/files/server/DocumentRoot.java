@@ -112,7 +112,6 @@ final class DocumentRoot {
         }
     }
 
-
     /**
      * Resolves the application's directory to its real path.
      *

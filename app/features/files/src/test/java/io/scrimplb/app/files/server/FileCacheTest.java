@@ -7,6 +7,7 @@ import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
@@ -48,7 +49,14 @@ final class FileCacheTest {
         site.write("v1/i/f", "plain");
         site.write("v1/i/f.gz", "packed");
         site.link("current", "v1");
-        port = site.serve(new LocalTarget.Directory(site.root().resolve("current"), List.of("first.html", "index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE));
+        port = site.serve(new LocalTarget.Directory(
+                site.root().resolve("current"),
+                List.of("first.html", "index.html"),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                AllowedDirs.ANY,
+                SiteRules.NONE));
 
         try (RawHttp client = new RawHttp(port)) {
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");
@@ -101,8 +109,8 @@ final class FileCacheTest {
     }
 
     private static Site siteAt(Path root) {
-        var settings =
-                new LocalTarget.Directory(root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
+        var settings = new LocalTarget.Directory(
+                root, List.of(), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
         return new Site(
                 "site",
                 settings,

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.RawHttp.Reply;
 import io.scrimplb.app.routing.local.TestSite;
@@ -257,7 +258,14 @@ final class FileServerTest {
     @Test
     void followsTheLinkOfADeploymentOnlyWithinTheAllowedDirectories() throws IOException {
         Path current = site.root().resolve("current");
-        int port = site.serve(new LocalTarget.Directory(current, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.of(List.of(site.root())), SiteRules.NONE));
+        int port = site.serve(new LocalTarget.Directory(
+                current,
+                List.of("index.html"),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                AllowedDirs.of(List.of(site.root())),
+                SiteRules.NONE));
         assertThat(ask(port, "GET /").status()).isEqualTo(503);
 
         site.link("current", "docs");

@@ -13,6 +13,7 @@ import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.testing.CapturedLog;
 import java.io.EOFException;
@@ -69,7 +70,14 @@ final class LocalApplicationsTest {
     private LocalTarget files(String name) throws IOException {
         Path root = Files.createDirectories(directory.resolve(name));
         Files.writeString(root.resolve("index.html"), name);
-        return new LocalTarget.Directory(root, List.of("index.html"), Optional.empty(), false, Optional.empty(), AllowedDirs.ANY, SiteRules.NONE);
+        return new LocalTarget.Directory(
+                root,
+                List.of("index.html"),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                AllowedDirs.ANY,
+                SiteRules.NONE);
     }
 
     @Test
@@ -114,7 +122,14 @@ final class LocalApplicationsTest {
     void aMissingSocketIsNoProblemUntilTheHoldEnds(boolean php) throws IOException {
         Files.writeString(directory.resolve("index.php"), "");
         LocalTarget target = php
-                ? new LocalTarget.Directory(directory, List.of("index.php"), Optional.empty(), false, Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))), AllowedDirs.ANY, SiteRules.NONE)
+                ? new LocalTarget.Directory(
+                        directory,
+                        List.of("index.php"),
+                        Optional.empty(),
+                        false,
+                        Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))),
+                        AllowedDirs.ANY,
+                        SiteRules.NONE)
                 : socket();
         try (CapturedLog log = new CapturedLog()) {
             local.hold(Set.of("held"));

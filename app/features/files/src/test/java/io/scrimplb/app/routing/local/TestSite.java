@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;
 import java.net.SocketAddress;
@@ -79,7 +80,8 @@ public final class TestSite implements AutoCloseable {
     }
 
     public LocalTarget.Directory settings(Optional<String> fallback, boolean listing, Optional<SocketAddress> php) {
-        return new LocalTarget.Directory(root, List.of("index.php", "index.html"), fallback, listing, php, AllowedDirs.ANY, SiteRules.NONE);
+        return new LocalTarget.Directory(
+                root, List.of("index.php", "index.html"), fallback, listing, php, AllowedDirs.ANY, SiteRules.NONE);
     }
 
     /** Serves it with the defaults, and returns the port. */

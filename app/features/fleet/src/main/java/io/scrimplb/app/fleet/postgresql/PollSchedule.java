@@ -24,9 +24,13 @@ final class PollSchedule {
         WAIT
     }
 
-    private enum Notifications { UNTESTED, WORKING, BROKEN }
+    private enum Notifications {
+        UNTESTED,
+        WORKING,
+        BROKEN
+    }
 
-private final long pullMillis;
+    private final long pullMillis;
     private final long probeMillis;
     private final long timeoutMillis;
 

@@ -23,7 +23,7 @@ import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.SaveResult;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.StoreStatus;
-import io.scrimplb.app.core.store.StoreStatus.Way;
+import io.scrimplb.app.core.store.StoreStatus.Delivery;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
@@ -105,7 +105,7 @@ public final class PostgresStore implements ConfigStore {
     private volatile Mirror published = Mirror.EMPTY;
 
     private List<Problem> refusals = List.of();
-    private Way logged = Way.PUSH;
+    private Delivery logged = Delivery.PUSH;
     private long notPullingAt = ChangeLogFollower.millis();
 
     private volatile StoreStatus status = new StoreStatus(List.of());
@@ -152,7 +152,7 @@ public final class PostgresStore implements ConfigStore {
         context.addProblems(() -> status.problems());
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(NOT_READY));
         Metrics metrics = context.metrics();
-        for (Way way : Way.values()) {
+        for (Delivery way : Delivery.values()) {
             metrics.gauge(
                     CONFIG_WAY,
                     () -> way == status.following().orElseThrow().way() ? 1 : 0,
@@ -233,22 +233,22 @@ public final class PostgresStore implements ConfigStore {
 
     private void updateStatus() {
         Optional<String> failure = documents.failure();
-        Way now;
+        Delivery now;
         if (failure.isPresent()) {
-            now = Way.COPY;
+            now = Delivery.COPY;
         } else {
-            now = documents.isPushBroken() ? Way.PULL : Way.PUSH;
+            now = documents.isPushBroken() ? Delivery.PULL : Delivery.PUSH;
         }
         List<Problem> problems = new ArrayList<>();
-        if (now != Way.PUSH) {
+        if (now != Delivery.PUSH) {
             problems.add(explain(now, failure.orElse("")));
         }
-        if (now != Way.PULL) {
+        if (now != Delivery.PULL) {
             notPullingAt = ChangeLogFollower.millis();
         }
-        if (now != logged && (now != Way.PULL || ChangeLogFollower.millis() - notPullingAt >= QUIET_PULL_MILLIS)) {
+        if (now != logged && (now != Delivery.PULL || ChangeLogFollower.millis() - notPullingAt >= QUIET_PULL_MILLIS)) {
             logged = now;
-            if (now == Way.PUSH) {
+            if (now == Delivery.PUSH) {
                 LOG.info("change notifications from the database are arriving again");
             } else {
                 LOG.warn("{}", problems.get(0).sentence());
@@ -259,7 +259,7 @@ public final class PostgresStore implements ConfigStore {
         status = new StoreStatus(problems, Optional.of(new StoreStatus.Following(now, published.serial())));
     }
 
-    private Problem explain(Way fallback, String failure) {
+    private Problem explain(Delivery fallback, String failure) {
         return switch (fallback) {
             case PULL -> FleetProblem.DATABASE_NOTIFICATIONS_LOST.of(arg("seconds", pullInterval.toSeconds()));
 

@@ -18,16 +18,20 @@ import org.slf4j.LoggerFactory;
 final class FloatingIpHook {
     private static final Logger log = LoggerFactory.getLogger(FloatingIpHook.class);
 
-    private enum Action { NONE, TAKE, RELEASE }
+    private enum Action {
+        NONE,
+        TAKE,
+        RELEASE
+    }
 
-private final Path program;
+    private final Path program;
     private final List<VirtualIpConfig.Address> addresses;
     private final Executor thread;
     private final Consumer<Optional<IOException>> taken;
 
     // Guarded by this.
     private Action queued = Action.NONE;
-private Action running = Action.NONE;
+    private Action running = Action.NONE;
 
     /**
      * @param thread runs the hook program; must execute one task at a time
@@ -57,8 +61,8 @@ private Action running = Action.NONE;
      */
     synchronized void call(boolean take) {
         boolean scheduled = queued != Action.NONE;
-queued = take ? Action.TAKE : Action.RELEASE;
-if (!scheduled) {
+        queued = take ? Action.TAKE : Action.RELEASE;
+        if (!scheduled) {
             thread.execute(this::run);
         }
     }
@@ -72,8 +76,8 @@ if (!scheduled) {
         boolean take;
         synchronized (this) {
             running = queued;
-queued = Action.NONE;
-take = running == Action.TAKE;
+            queued = Action.NONE;
+            take = running == Action.TAKE;
         }
         List<String> command = new ArrayList<>(List.of(program.toString(), take ? "take" : "release"));
         addresses.forEach(address -> command.add(address.ip().getHostAddress()));

@@ -45,10 +45,10 @@ public final class DoctorResource {
      *
      * @param role {@code lb} or {@code backend}
      */
-    public static Resource of(String role, Doctor checkRun) {
+    public static Resource of(String role, Doctor doctor) {
         return new Resource("GET", "/api/v1/doctor", Access.READ, request -> {
             String findings = Json.text(
-                    new Findings(role, checkRun.run().stream().map(Entry::of).toList()));
+                    new Findings(role, doctor.run().stream().map(Entry::of).toList()));
             return Reply.json(200, findings.getBytes(StandardCharsets.UTF_8));
         });
     }

@@ -78,15 +78,15 @@ public final class FailureEvents {
             Rates rates = Rates.of(stats).unwanted(stats.errorsPerSecond() == 0 ? Map.of() : sample.errors(name));
             Condition condition = conditions.get(name);
             if (condition == null) {
-                if (rates.errors() < HighErrorRate.FEWEST) {
+                if (rates.errors() < HighErrorRate.MIN_ERRORS) {
                     return;
                 }
                 condition = new Condition();
                 conditions.put(name, condition);
             }
             double limit = condition.failing() ? RECOVERY_FACTOR : 1;
-            boolean bad =
-                    rates.errors() >= limit * HighErrorRate.FEWEST && rates.share() >= limit * HighErrorRate.FAILING;
+            boolean bad = rates.errors() >= limit * HighErrorRate.MIN_ERRORS
+                    && rates.share() >= limit * HighErrorRate.FAILING;
             condition.samples = bad == condition.failing() ? 0 : condition.samples + 1;
             if (!condition.failing() && condition.samples == SAMPLES_TO_BEGIN) {
                 condition.samples = 0;

@@ -34,11 +34,14 @@ public final class SavedHistory {
     private static final String REMAINDER = ".usage";
     private static final Logger log = LoggerFactory.getLogger(SavedHistory.class);
 
-    private enum State { CLOSED, OPEN,
-/** The files belong to the process that replaces this one. */
-RELEASED }
+    private enum State {
+        CLOSED,
+        OPEN,
+        /** The files belong to the process that replaces this one. */
+        RELEASED
+    }
 
-private final TrafficHistory history;
+    private final TrafficHistory history;
     private final EventLog events;
     private final boolean replacing;
     private final HistoryFile usageFile;

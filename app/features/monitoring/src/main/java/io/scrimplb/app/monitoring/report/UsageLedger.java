@@ -209,7 +209,8 @@ final class UsageLedger {
 
     private static boolean isAvailable(ApplicationStatus application) {
         for (EndpointStatus endpoint : application.endpoints()) {
-            if (endpoint.serves() || INCONCLUSIVE_FACTS.containsAll(endpoint.facts().keySet())) {
+            if (endpoint.serves()
+                    || INCONCLUSIVE_FACTS.containsAll(endpoint.facts().keySet())) {
                 return !application.routes().isEmpty();
             }
         }

@@ -291,7 +291,17 @@ final class FleetViewTest {
         MonitoredBalancer at = fleet.get(balancer);
         List<EndpointStatus> endpoints = new ArrayList<>();
         for (int i = 1; i <= 10; i++) {
-            endpoints.add(new EndpointStatus("web-" + i, "10.0.0." + i + ":8081", 100, "1.4.2", false, 0, Map.of(), ""));
+            endpoints.add(new EndpointStatus(
+                    "web-" + i,
+                    "10.0.0." + i + ":8081",
+                    100,
+                    "1.4.2",
+                    false,
+                    0,
+                    Map.of(),
+                    "",
+                    EndpointStatus.Origin.NONE,
+                    null));
         }
         at.applications.add(new ApplicationStatus(
                 application, "http", TestRoutes.of(":443 " + application + ".example.com/"), endpoints, null));

@@ -65,7 +65,8 @@ final class SavedHistoryTest {
 
         /** Serves an application between two times, in seconds on the wall clock that all runs share. */
         Run live(int from, int to) {
-            var endpoint = new EndpointStatus("web", "10.0.0.1:80", 100, null, false, 0, Map.of(), "");
+            var endpoint = new EndpointStatus(
+                    "web", "10.0.0.1:80", 100, null, false, 0, Map.of(), "", EndpointStatus.Origin.NONE, null);
             balancer.applications.add(new ApplicationStatus(
                     "blog", "http", TestRoutes.of(":80 a.test/"), List.of(endpoint), null, 0, RolloutStatus.NONE));
             for (int second = from; second <= to; second += 10) {

@@ -47,7 +47,8 @@ final class StatusChangesTest {
             List<EndpointStatus> endpoints = new ArrayList<>();
             List<UpstreamCondition.OfEndpoint> conditions = new ArrayList<>();
             versionsByMember.forEach((member, version) -> {
-                endpoints.add(new EndpointStatus(member, ADDRESS, 100, version, false, 0, Map.of(), ""));
+                endpoints.add(new EndpointStatus(
+                        member, ADDRESS, 100, version, false, 0, Map.of(), "", EndpointStatus.Origin.NONE, null));
                 Map<EndpointFact, Instant> against = new EnumMap<>(EndpointFact.class);
                 for (EndpointFact fact : facts) {
                     against.put(fact, Instant.EPOCH);

@@ -46,7 +46,8 @@ final class UsageLedgerTest {
     private void offer(String name, EndpointFact... facts) {
         Map<EndpointFact, Instant> since =
                 Stream.of(facts).collect(Collectors.toMap(fact -> fact, fact -> Instant.EPOCH));
-        var endpoint = new EndpointStatus("web", "10.0.0.1:80", 100, null, false, 0, since, "");
+        var endpoint = new EndpointStatus(
+                "web", "10.0.0.1:80", 100, null, false, 0, since, "", EndpointStatus.Origin.NONE, null);
         applications.put(
                 name,
                 new ApplicationStatus(

@@ -77,7 +77,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
     private final AtomicBoolean ticking = new AtomicBoolean();
 
     private final AtomicBoolean viewed = new AtomicBoolean();
-    private volatile boolean asking;
+    private volatile boolean awaitingPeers;
     private volatile boolean measuring;
     private volatile long lastTickNanos;
 
@@ -127,7 +127,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
         peers.watch(Runnable::run, this::viewChanged);
         table.open(context, NOT_READY);
         // Report ready only after the control thread has applied the peers' rollout state to the routes.
-        context.addCatchUpCheck(() -> asking && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
+        context.addCatchUpCheck(() -> awaitingPeers && table.isCaughtUp() ? List.of(NOT_READY) : List.of());
     }
 
     @Override
@@ -147,11 +147,11 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
 
     private void viewChanged(PeerView view) {
         if (!viewed.getAndSet(true) && !view.others().isEmpty()) {
-            asking = true;
+            awaitingPeers = true;
             var unusedStart = setAsking(true);
             var unusedEnd = table.firstCatchUp()
                     .thenCompose(caughtUp -> setAsking(false))
-                    .thenRun(() -> asking = false);
+                    .thenRun(() -> awaitingPeers = false);
         }
         for (Member gone : view.left()) {
             // Forget the departed peer's reports. Queue this behind the peer's remaining messages, so that a late
@@ -164,7 +164,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
 
     private CompletableFuture<?> setAsking(boolean waits) {
         return control.change(registry -> {
-            rollouts.asking(waits);
+            rollouts.awaitingPeers(waits);
             return registry.rolloutsChanged();
         });
     }
@@ -217,15 +217,16 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
      * @param all whether to also resend unchanged state
      */
     private void publish(boolean all) {
-        List<RolloutMessage> news = new ArrayList<>(rollouts.takeUpdates());
+        List<RolloutMessage> updates = new ArrayList<>(rollouts.takeUpdates());
         if (all) {
-            Set<String> alreadySent = news.stream().map(RolloutMessage::application).collect(Collectors.toSet());
+            Set<String> alreadySent =
+                    updates.stream().map(RolloutMessage::application).collect(Collectors.toSet());
             rollouts.messages().stream()
                     .filter(message -> !alreadySent.contains(message.application()))
-                    .forEach(news::add);
+                    .forEach(updates::add);
         }
-        if (!news.isEmpty()) {
-            worker.execute(() -> table.push(news));
+        if (!updates.isEmpty()) {
+            worker.execute(() -> table.push(updates));
         }
         var unused = saved.write(rollouts.toSave());
     }
