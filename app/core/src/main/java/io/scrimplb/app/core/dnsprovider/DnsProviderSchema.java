@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.dnsprovider;
 
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
@@ -10,6 +9,7 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.KebabCase;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.Base64;

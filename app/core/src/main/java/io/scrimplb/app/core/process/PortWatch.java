@@ -1,10 +1,9 @@
 package io.scrimplb.app.core.process;
 
 import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -118,7 +117,8 @@ public final class PortWatch<T> {
     }
 
     /** Returns whether an address belongs to this machine. */
-    public static boolean isLocal(InetAddress address) { return address.isAnyLocalAddress() || HostAddresses.isLocal(address);
+    public static boolean isLocal(InetAddress address) {
+        return address.isAnyLocalAddress() || HostAddresses.isLocal(address);
     }
 
     /** Returns a live view of the programs that are not listening. */

@@ -7,7 +7,6 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType;
@@ -15,6 +14,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.KebabCase;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -239,7 +239,9 @@ final class ConfigBindingTest {
     }
 
     private static Stream<String> names(Class<?> record) {
-        return Stream.of(record.getRecordComponents()).map(KebabCase::of);
+        return Stream.of(record.getRecordComponents())
+                .map(RecordComponent::getName)
+                .map(KebabCase::of);
     }
 
     private static Optional<Key<?>> find(ObjectType object, String name) {

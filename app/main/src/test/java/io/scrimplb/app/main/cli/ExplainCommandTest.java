@@ -68,18 +68,7 @@ class ExplainCommandTest {
                 List.of()));
         port = ":" + proxy.boundListeners().get("web").getPort();
         Status status = new Status(
-                "1",
-                "lb",
-                Duration.ZERO,
-                false,
-                1,
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of());
+                "1", "lb", Duration.ZERO, false, 1, List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
         server = TestAdminServer.start(
                 new AdminSettings(ANY_PORT, TOKEN, List::of),
                 new AdminSources(

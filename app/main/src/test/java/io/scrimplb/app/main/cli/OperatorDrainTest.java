@@ -221,18 +221,7 @@ class OperatorDrainTest {
                         null))
                 .toList();
         return new Status(
-                "1.0",
-                "lb",
-                Duration.ZERO,
-                false,
-                1,
-                members,
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of(),
-                List.of());
+                "1.0", "lb", Duration.ZERO, false, 1, members, List.of(), List.of(), List.of(), List.of(), List.of());
     }
 
     private int run(String... flags) {

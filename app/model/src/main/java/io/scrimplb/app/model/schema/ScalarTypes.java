@@ -2,6 +2,7 @@ package io.scrimplb.app.model.schema;
 
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -10,6 +10,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.io.KebabCase;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;

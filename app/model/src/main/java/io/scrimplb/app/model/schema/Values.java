@@ -1,6 +1,7 @@
 package io.scrimplb.app.model.schema;
 
 import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.io.KebabCase;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;

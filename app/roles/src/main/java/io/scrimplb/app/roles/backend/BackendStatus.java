@@ -93,7 +93,6 @@ final class BackendStatus implements MembershipEvents {
                         .map(problem -> problem.withMachine(view.self().name()))
                         .sorted(Problem.ORDER)
                         .toList(),
-                List.of(),
                 List.of());
     }
 

@@ -134,7 +134,6 @@ public final class LoadBalancerStatus implements Feature {
                 withHttp3(routed.listeners()),
                 served,
                 judged.problems(),
-                routed.registry().leases(),
                 List.of());
     }
 

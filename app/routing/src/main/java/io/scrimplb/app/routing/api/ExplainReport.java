@@ -81,7 +81,7 @@ public record ExplainReport(boolean served, List<Request> requests, List<String>
         APPLICATION
     }
 
-    public record Filter(String name, @JsonProperty("of") Owner owner, String effect, boolean passes) {
+    public record Filter(String name, Owner of, String effect, boolean passes) {
         static Filter of(FilterStep step) {
             Owner owner = step.ofApplication() ? Owner.APPLICATION : Owner.LISTENER;
             return new Filter(step.name(), owner, step.effect(), step.passes());

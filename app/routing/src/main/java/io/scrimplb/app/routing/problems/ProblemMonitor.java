@@ -269,7 +269,8 @@ public final class ProblemMonitor {
         }
         Watched port = new Watched(socket, application.isUdp());
         (ofMember ? tried : watched).add(port);
-        return Optional.ofNullable((ofMember ? memberPorts : unattended).silent().get(port))
+        return Optional.ofNullable(
+                        (ofMember ? memberPorts : unattended).silent().get(port))
                 .map(silence -> EndpointProblems.cause(application.name(), address, silence, socket, false));
     }
 

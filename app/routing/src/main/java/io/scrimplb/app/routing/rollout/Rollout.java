@@ -79,7 +79,7 @@ final class Rollout {
         apply(snapshot.replan(state(), List.of(), reports.summary(), awaitingPeers));
     }
 
-    void awaitingPeers(boolean waits) {
+    void setAwaitingPeers(boolean waits) {
         awaitingPeers = waits;
         apply(replan(state()));
     }

@@ -10,7 +10,8 @@ import java.util.Map;
  * @param awaitingPeers whether this load balancer is still waiting to hear which versions its peers use
  * @param settled whether all backends in the cluster have announced their applications
  */
-public record RolloutInput(Map<String, RolloutSnapshot> snapshots, boolean awaitingPeers, boolean settled, Instant now) {
+public record RolloutInput(
+        Map<String, RolloutSnapshot> snapshots, boolean awaitingPeers, boolean settled, Instant now) {
     public RolloutSnapshot of(String application) {
         return snapshots.getOrDefault(application, RolloutSnapshot.NONE);
     }

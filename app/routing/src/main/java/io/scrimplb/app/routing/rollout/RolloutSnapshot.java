@@ -62,7 +62,9 @@ public record RolloutSnapshot(
             long since = certain ? input.now().toEpochMilli() : RolloutState.GUESSED;
             next = state.with(new Choice(all.first(), state.choice().at(), since));
         }
-        return versions.equals(offered) && next.equals(state) ? this : replan(next, versions, peers, input.awaitingPeers());
+        return versions.equals(offered) && next.equals(state)
+                ? this
+                : replan(next, versions, peers, input.awaitingPeers());
     }
 
     /**

@@ -102,9 +102,9 @@ public final class Rollouts {
      *
      * @param waits true to pause, false to resume
      */
-    public void awaitingPeers(boolean waits) {
+    public void setAwaitingPeers(boolean waits) {
         awaitingPeers = waits;
-        known.values().forEach(rollout -> rollout.awaitingPeers(waits));
+        known.values().forEach(rollout -> rollout.setAwaitingPeers(waits));
     }
 
     /** Returns the current rollouts for the routing planner. Later changes to this object do not affect the result. */
@@ -127,8 +127,8 @@ public final class Rollouts {
     public void apply(Map<String, RolloutSnapshot> decided) {
         for (var entry : decided.entrySet()) {
             expected.remove(entry.getKey());
-            Rollout rollout =
-                    known.computeIfAbsent(entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, awaitingPeers));
+            Rollout rollout = known.computeIfAbsent(
+                    entry.getKey(), name -> new Rollout(name, RolloutState.UNKNOWN, awaitingPeers));
             if (rollout.apply(entry.getValue())) {
                 onServingChanged.run();
             }

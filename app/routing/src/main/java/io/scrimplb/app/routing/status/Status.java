@@ -5,7 +5,6 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
-import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
 import java.time.Duration;
@@ -38,7 +37,7 @@ public record Status(
         List<ListenerStatus> listeners,
         List<CertificateStatus> certificates,
         List<Problem> problems,
-        List<LeaseStatus> leases,
+
         List<String> unanswered) {
     public Status {
         members = List.copyOf(members);
@@ -46,7 +45,6 @@ public record Status(
         listeners = List.copyOf(listeners);
         certificates = List.copyOf(certificates);
         problems = List.copyOf(problems);
-        leases = List.copyOf(leases);
         unanswered = List.copyOf(unanswered);
     }
 

@@ -38,7 +38,6 @@ final class ExplainAdviceTest {
                 List.of(),
                 List.of(),
                 List.of(problems),
-                List.of(),
                 List.of());
         HypotheticalRequest request = HypotheticalRequest.of(url, "GET", List.of(), InetAddress.getLoopbackAddress());
         Explanation unknown = new Explanation(

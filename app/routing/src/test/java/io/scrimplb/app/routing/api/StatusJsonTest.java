@@ -87,7 +87,6 @@ class StatusJsonTest {
                             TestProblems.of("certificate", "does not resolve"),
                             null)),
             List.of(TestProblems.of(Subject.application("x"), "y \"z\"\n", Instant.EPOCH)),
-            List.of(),
             List.of());
 
     private static MemberStatus member(String id, MemberStatus.Condition condition, @Nullable Claims claims) {

@@ -5,7 +5,6 @@ import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
-import io.scrimplb.io.KebabCase;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
@@ -13,6 +12,7 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.io.KebabCase;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -160,8 +160,8 @@ public record ApplicationFlag(
             values.put(key.name(), Scalar.of(origin, target));
         }
         separateProtocol()
-                .ifPresent(named ->
-                        values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, KebabCase.of(named))));
+                .ifPresent(
+                        named -> values.put(ApplicationSchema.PROTOCOL.name(), Scalar.of(origin, KebabCase.of(named))));
         listenPort.ifPresent(
                 port -> values.put(ApplicationSchema.LISTEN_PORT.name(), Scalar.of(origin, Integer.toString(port))));
         values.put(ApplicationSchema.DOMAINS.name(), Sequence.ofCommaSeparated(String.join(",", domains), origin));

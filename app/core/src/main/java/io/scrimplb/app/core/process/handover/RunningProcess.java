@@ -69,7 +69,7 @@ public final class RunningProcess implements AutoCloseable {
         this.directory = directory;
         this.connection = connection;
         this.ready = welcome.ready();
-        }
+    }
 
     /**
      * Finds the process that uses a state directory and asks whether it can be replaced.
@@ -191,7 +191,7 @@ public final class RunningProcess implements AutoCloseable {
         long start = System.nanoTime();
         long quietAt = start;
         boolean logged = false;
-        while ( !enough.getAsBoolean()) {
+        while (!enough.getAsBoolean()) {
             List<String> held = held();
             long now = System.nanoTime();
             if (held.isEmpty() && now - quietAt >= 0) {

@@ -24,7 +24,10 @@ import java.util.stream.Stream;
  * @param sessionTimes the session lifetime, keyed by rule ID
  */
 public record ConsoleConfig(
-        Optional<String> domain, Optional<LoginConfig> login, List<RoleMembers> roles, Map<String, Duration> sessionTimes)
+        Optional<String> domain,
+        Optional<LoginConfig> login,
+        List<RoleMembers> roles,
+        Map<String, Duration> sessionTimes)
         implements RoutingHints {
     /**
      * Lifetime of a session started through forward auth. OpenID Connect uses its {@code session-time} setting instead.

@@ -108,8 +108,8 @@ public final class ConsoleSchema implements ConfigSection {
                 .forEach(login -> problems.add(
                         console, DOMAIN, "is already used by the login " + login.name() + "; choose another domain"));
         boolean hasRules = roles.stream()
-                .anyMatch(
-                        members -> !members.emails().isEmpty() || !members.groups().isEmpty());
+                .anyMatch(members ->
+                        !members.emails().isEmpty() || !members.groups().isEmpty());
         if (console.has(LOGIN)) {
             loginFault(console, login(console, logins), hasRules)
                     .ifPresent(fault -> problems.add(console, LOGIN, fault));

@@ -1,8 +1,8 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.KebabCase;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -69,7 +69,7 @@ final class WatchedHosts implements AutoCloseable {
      * address or else an IPv4 address. The stored address is also kept if the lookup fails.
      */
     private void lookUp(HostPort host) {
-        boolean changed;
+        boolean addressChanged;
         try {
             InetAddress stored = addresses.get(host);
             List<InetAddress> found = Stream.of(resolver.resolve(host.host()))
@@ -78,11 +78,11 @@ final class WatchedHosts implements AutoCloseable {
                     .toList();
             InetAddress chosen = Prober.choose(found, host.port());
             addresses.put(host, chosen);
-            changed = unknown.remove(host) || !chosen.equals(stored);
+            addressChanged = unknown.remove(host) || !chosen.equals(stored);
         } catch (UnknownHostException e) {
-            changed = unknown.add(host);
+            addressChanged = unknown.add(host);
         }
-        if (changed) {
+        if (addressChanged) {
             changed.run();
         }
     }

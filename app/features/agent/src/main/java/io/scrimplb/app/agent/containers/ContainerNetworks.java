@@ -87,7 +87,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
         Optional<Container.Network> inside = ownNetwork(all);
         // If this process itself runs in a container, the host's ports are not on localhost. They are at the gateway
         // address of the container's network.
-        Optional<NetworkPath> gateway = inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
+        Optional<NetworkPath> gateway =
+                inside.flatMap(Container.Network::gateway).flatMap(host -> onLink(host, port));
         if (networking.mode().equals("host")) {
             return inside.isPresent()
                     ? gateway.stream().toList()
@@ -117,14 +118,16 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                         true)));
             } else {
                 InetAddress loopback = host instanceof Inet4Address ? LOOPBACK : LOOPBACK6;
-                networkPaths.add(new NetworkPath(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
+                networkPaths.add(
+                        new NetworkPath(new InetSocketAddress(loopback, bound.getPort()), !tunnels, null, true));
             }
         }
         // Without a tunnel, prefer addresses that other machines can reach. Addresses like 127.0.0.1 or Docker's
         // 172.17.0.2 work only on this host.
         List<NetworkPath> everywhere = networkPaths.stream()
                 .filter(networkPath -> networkPath.plain()
-                        || (networkPath.network() == null && !networkPath.address().getAddress().isLoopbackAddress()))
+                        || (networkPath.network() == null
+                                && !networkPath.address().getAddress().isLoopbackAddress()))
                 .toList();
         return tunnels || everywhere.isEmpty() ? networkPaths : everywhere;
     }

@@ -345,7 +345,8 @@ final class ContainerTable {
                             entry.container,
                             application.config().applicationPort(),
                             !application.config().protocol().usesTcp()))
-                    .filter(port -> entry.isUp() && !isUnconfirmed(entry) && !entry.networkPaths.containsKey(port.number()))
+                    .filter(port ->
+                            entry.isUp() && !isUnconfirmed(entry) && !entry.networkPaths.containsKey(port.number()))
                     .forEach(ports::add);
         }
         for (ContainerTarget target : targets) {

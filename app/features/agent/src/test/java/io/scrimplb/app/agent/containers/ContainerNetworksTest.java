@@ -36,7 +36,9 @@ final class ContainerNetworksTest {
                 .toList();
         return new ContainerNetworks(own, isolated, tunnels)
                 .to(all.get(0), 80, udp, all).stream()
-                        .map(networkPath -> networkPath.plain() ? "port " + networkPath.address().getPort() : AddressText.of(networkPath.address()))
+                        .map(networkPath -> networkPath.plain()
+                                ? "port " + networkPath.address().getPort()
+                                : AddressText.of(networkPath.address()))
                         .distinct()
                         .toList();
     }

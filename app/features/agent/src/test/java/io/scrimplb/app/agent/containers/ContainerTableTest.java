@@ -38,7 +38,8 @@ final class ContainerTableTest {
     }
 
     private void reach() {
-        var networkPath = new ContainerNetworks.NetworkPath(new InetSocketAddress("172.17.0.2", 80), false, null, false);
+        var networkPath =
+                new ContainerNetworks.NetworkPath(new InetSocketAddress("172.17.0.2", 80), false, null, false);
         table.unreached().forEach(port -> table.searched(port, List.of(networkPath), Optional.of(networkPath)));
         after(Duration.ofSeconds(1));
     }
@@ -174,7 +175,8 @@ final class ContainerTableTest {
     @Test
     void aPortThatStaysClosedBecomesAProblem() {
         table.put(Container.of(container("web", "172.17.0.2", 80, DOMAIN), Set.of()), Image.NONE, now);
-        var networkPath = new ContainerNetworks.NetworkPath(new InetSocketAddress("172.17.0.2", 80), false, null, false);
+        var networkPath =
+                new ContainerNetworks.NetworkPath(new InetSocketAddress("172.17.0.2", 80), false, null, false);
         table.unreached().forEach(port -> table.searched(port, List.of(networkPath), Optional.empty()));
 
         assertThat(table.result(now, true).problems()).isEmpty();

@@ -65,7 +65,6 @@ final class StatusReader {
                 List.of(),
                 List.of(),
                 lists.problems().stream().map(ProblemEntry::toProblem).toList(),
-                List.of(),
                 lists.unanswered());
     }
 

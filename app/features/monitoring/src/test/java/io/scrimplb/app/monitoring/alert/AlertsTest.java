@@ -186,8 +186,7 @@ class AlertsTest {
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>();
         all.add(blog);
-        return new Status(
-                "1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of(), List.of());
+        return new Status("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own, List.of());
     }
 
     private Webhook webhook(Format format, String token) {

@@ -123,18 +123,7 @@ class StatusSummaryTest {
 
     private static Status status(List<MemberStatus> members, List<Problem> problems) {
         return new Status(
-                "1",
-                "lb",
-                Duration.ZERO,
-                true,
-                1,
-                members,
-                List.of(),
-                List.of(),
-                List.of(),
-                problems,
-                List.of(),
-                List.of());
+                "1", "lb", Duration.ZERO, true, 1, members, List.of(), List.of(), List.of(), problems, List.of());
     }
 
     @Test

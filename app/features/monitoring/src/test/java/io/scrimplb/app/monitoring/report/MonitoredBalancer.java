@@ -128,7 +128,6 @@ final class MonitoredBalancer {
                         .toList(),
                 List.of(),
                 problems,
-                List.of(),
                 List.of());
     }
 

@@ -89,7 +89,6 @@ final class StatusChangesTest {
                     List.of(),
                     certificates,
                     problems,
-                    List.of(),
                     List.of());
         }
     }

@@ -66,7 +66,6 @@ final class UsageLedgerTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                List.of(),
                 List.of());
         ledger.observe(status, closed::contains, clock.millis(), nanos);
     }

@@ -164,7 +164,7 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
 
     private CompletableFuture<?> setAsking(boolean waits) {
         return control.change(registry -> {
-            rollouts.awaitingPeers(waits);
+            rollouts.setAwaitingPeers(waits);
             return registry.rolloutsChanged();
         });
     }
