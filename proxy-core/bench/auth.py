@@ -26,8 +26,6 @@ from report import spread
 from scenarios import HOST
 from stage import Stage
 
-MOST_CPU_RATIO = 1.3
-MOST_P99_MS = 20
 _WRONG_A_SECOND = 500
 _GUESSING_CLIENTS = 100
 _OTHER_A_SECOND = 1000
@@ -82,7 +80,7 @@ def measure(peer: Scrimp, rounds: int, warmup_seconds: int, say: Callable[[str],
             for name in list(loads)[:: -1 if turn % 2 else 1]:
                 seen[name].append(cpu(*loads[name], 2))
         say(f"{peer.name}: median of {rounds} rounds [least–most]\n")
-        say(f"| auth | CPU µs a request | against none (goal: {MOST_CPU_RATIO} at most) |\n|---|---|---|")
+        say("| auth | CPU µs a request | against none |\n|---|---|---|")
         for name, values in seen.items():
             say(f"| {name} | {spread(values, 1)} | {spread([a / b for a, b in zip(values, seen['none'])], 2)} |")
         _under_flood(load, site.http_port, ports[KINDS[0].name], rounds, say)
@@ -117,7 +115,7 @@ def _under_flood(load: Load, other: int, guarded: int, rounds: int, say: Callabl
             figures = load.fixed_rate(other, 5, log_in, _OTHER_A_SECOND, turn + 1)
         p99[f"{_WRONG_A_SECOND} a second"].append(figures.p99 / 1000)
         errors += figures.errors
-    say(f"\n| wrong passwords | p99 of another application, ms (goal: under {MOST_P99_MS}) |\n|---|---|")
+    say("\n| wrong passwords | p99 of another application, ms |\n|---|---|")
     for name, values in p99.items():
         say(f"| {name} | {spread(values, 1)} |")
     say(f"\nIt had {errors} errors. A new user got in after {spread(logins, 2)} s. Guesses by status: {dict(statuses)}")

@@ -1,38 +1,32 @@
-"""The chart of the README: CPU time a request of each proxy, as a multiple of nginx's."""
+"""The chart of the README."""
 
 from xml.sax.saxutils import escape
 
 from peers import OTHERS
-from report import ratio, ratios, title
-from scenarios import BY_NAME
+from report import title
 
-_PANEL_WIDTH, _LABEL_WIDTH, _BAR_WIDTH, _ROW_HEIGHT = 300, 70, 180, 17
+_PANEL_WIDTH, _LABEL_WIDTH, _BAR_WIDTH, _ROW_HEIGHT = 290, 70, 160, 19
+_COLUMNS = 2
 _OURS, _THEIRS, _TEXT = "#1a7f64", "#9aa4af", "#24292f"
 
 
-def svg(figures: dict, jar: str) -> str:
-    """A panel for each scenario, three in a row, all on one scale. The best proxy is on top."""
-    panels, peers = [], [peer for peer in figures["peers"] if peer in OTHERS or peer == jar]
-    for name, windows in figures["scenarios"].items():
-        bars = [(ratio(windows, peer), peer) for peer in peers if ratios(windows, peer)]
-        panels.append((BY_NAME[name].title, sorted(bars)))
-    most = max(cost for _, bars in panels for cost, _ in bars)
-    panel_height = (len(peers) + 2) * _ROW_HEIGHT
-    width, height = 3 * _PANEL_WIDTH, 36 + (len(panels) + 2) // 3 * panel_height
+def svg(panels: dict[str, dict[str, float]]) -> str:
+    """Draws the proxies' costs below each heading, the lowest first. Each panel has its own scale."""
+    panel_height = (max(map(len, panels.values())) + 2) * _ROW_HEIGHT
+    width, height = _COLUMNS * _PANEL_WIDTH + 12, (len(panels) + _COLUMNS - 1) // _COLUMNS * panel_height
     parts = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" font-family="sans-serif" '
-        f'font-size="12" fill="{_TEXT}">',
+        f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" '
+        f'font-family="sans-serif" font-size="13" fill="{_TEXT}">',
         f'<rect width="{width}" height="{height}" fill="white"/>',
-        f'<text x="12" y="22" font-size="14">CPU time per request, {escape(title(peers[0]))} = 1. Shorter is better.</text>',
     ]
-    for i, (heading, bars) in enumerate(panels):
-        x, y = 12 + i % 3 * _PANEL_WIDTH, 50 + i // 3 * panel_height
+    for i, (heading, costs) in enumerate(panels.items()):
+        x, y = 12 + i % _COLUMNS * _PANEL_WIDTH, 24 + i // _COLUMNS * panel_height
         parts.append(f'<text x="{x}" y="{y}" font-weight="bold">{escape(heading)}</text>')
-        for cost, peer in bars:
+        for peer in sorted(costs, key=costs.get):
             y += _ROW_HEIGHT
-            length, left = cost / most * _BAR_WIDTH, x + _LABEL_WIDTH
-            color, label = (_OURS, "scrimp") if peer == jar else (_THEIRS, peer)
-            parts.append(f'<text x="{left - 6}" y="{y}" text-anchor="end">{escape(title(label))}</text>')
+            length, left = costs[peer] / max(costs.values()) * _BAR_WIDTH, x + _LABEL_WIDTH
+            color = _THEIRS if peer in OTHERS else _OURS
+            parts.append(f'<text x="{left - 6}" y="{y}" text-anchor="end">{escape(title(peer))}</text>')
             parts.append(f'<rect x="{left}" y="{y - 11}" width="{length:.1f}" height="13" fill="{color}"/>')
-            parts.append(f'<text x="{left + length + 5:.1f}" y="{y}">{cost:.2f}</text>')
+            parts.append(f'<text x="{left + length + 5:.1f}" y="{y}">{round(costs[peer], 1):g}</text>')
     return "\n".join([*parts, "</svg>"])

@@ -21,6 +21,8 @@ import idle
 import line
 import machine
 import memory
+import quiet
+import rate
 import results
 import startup
 import syscalls
@@ -28,7 +30,7 @@ import tools
 import tunnel
 import warmup
 from failure import Failure
-from peers import OTHERS, Peer, Scrimp
+from peers import OTHERS, Native, Peer, Scrimp
 from report import report
 from scenarios import BY_NAME, HEADLINE, Scenario
 
@@ -36,14 +38,16 @@ _ROOT = Path(__file__).resolve().parents[2]
 _JAR = _ROOT / "app" / "target" / "scrimp-proxy.jar"
 # The command `all` ends a part that takes longer than this.
 _PART_SECONDS = 900
+_NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "startup")
 
-# Commands that print one table for all jars. A function with the parameter `others` also gets the other proxies.
+# Commands that print one table for all jars. A function with the parameter `others` also gets the other proxies,
+# and one with the parameter `native` gets the native executable.
 _TABLES = {
     "line": ("uploads and tunnels on an emulated long line; needs root", line.table),
     "tunnel": ("what a tunnel carries, compared to a direct way with TLS", tunnel.table),
     "idle": ("CPU time and traffic of idle processes; needs root", idle.table),
     "startup": ("CPU time of the installation, of a start and of commands", startup.table),
-    "growth": ("what one change costs, with 100 and with 10,000 applications; needs root", growth.table),
+    "growth": ("what one change costs, with 100 and with 1,000 applications; needs root", growth.table),
     "members": ("what clients see when a backend of 100 members dies; needs root", idle.members_table),
 }
 
@@ -78,15 +82,15 @@ def _parser() -> argparse.ArgumentParser:
 
     def add(name: str, text: str, command: Callable, *groups: Callable) -> argparse.ArgumentParser:
         added = commands.add_parser(name, help=text)
-        added.set_defaults(command=command, part=name)
+        added.set_defaults(command=command, part=name, native=None)
         for add_group in groups:
             add_group(added)
         return added
 
-    everything = add("all", "measure all figures of the README", _all, _add_part)
+    everything = add("all", "measure all published figures", _all, _add_part, _add_native)
     everything.add_argument("--parts", default=",".join(results.PARTS), help="(default %(default)s)")
 
-    duet = add("cpu", "CPU time per request (the default)", _cpu, _add_part, _add_jvm, _add_scenarios)
+    duet = add("cpu", "CPU time per request (the default)", _cpu, _add_part, _add_native, _add_jvm, _add_scenarios)
     duet.add_argument("--warmup", type=int, default=80, help="seconds as a site after the start (default %(default)s)")
     duet.add_argument("--training", type=int, help="seconds of unmeasured load before each scenario (default 4 to 30)")
     duet.add_argument("--windows", type=_positive, default=5, help="for each scenario (default %(default)s)")
@@ -98,17 +102,28 @@ def _parser() -> argparse.ArgumentParser:
         help=f"measure a scenario for up to {cpu.FURTHER_SECONDS} s longer while a jar's ratio is above RATIO; for tests",
     )
 
-    first = add("warmup", "latency in the first seconds after a start", _warmup, _add_part, _add_jvm)
+    calm = add("quiet", "CPU time and memory of a quiet site, from its start", _quiet, _add_part, _add_native, _add_jvm)
+    calm.add_argument("--windows", type=_positive, default=6, help="(default %(default)s)")
+    calm.add_argument("--seconds", type=_positive, default=30, help="length of a window (default %(default)s)")
+
+    highest = add("rate", "the highest request rate on one CPU, and its p99", _rate, _add_part, _add_native, _add_jvm)
+    highest.add_argument("--rounds", type=_positive, default=5, help="(default %(default)s)")
+    highest.add_argument("--seconds", type=_positive, default=4, help="for each proxy in a round (default %(default)s)")
+    highest.add_argument("--warmup", type=_positive, default=40, help="seconds of load for each jar (default %(default)s)")
+
+    first = add("warmup", "latency in the first seconds after a start", _warmup, _add_part, _add_native, _add_jvm)
     first.add_argument("--starts", type=_positive, default=3, help="of each jar (default %(default)s)")
     first.add_argument("--seconds", type=_positive, default=8, help="of load after each start (default %(default)s)")
     first.add_argument("--ready", action="store_true", help="wait for /readyz instead of the first answer")
 
     add("memory", "memory of idle processes, and its peak under floods", _memory, _add_part, _add_jvm)
     for name, (text, _) in _TABLES.items():
-        add(name, text, _table, _add_part)
+        part = add(name, text, _table, _add_part)
+        if name in _NATIVE_PARTS:
+            _add_native(part)
 
     add("report", "print the tables of a results file", _report).add_argument("file", type=Path)
-    add("readme", "write the README's tables and chart from a results file", _readme).add_argument("file", type=Path)
+    add("readme", "write the README's figures and the page of measurements", _readme).add_argument("file", type=Path)
     add("syscalls", "count system calls per request", _syscalls, _add_programs, _add_jvm, _add_scenarios)
 
     lasting = add("endurance", "a soak of a whole 512 MB machine, with Docker and PHP; needs root", _endurance, _add_jars)
@@ -125,6 +140,10 @@ def _add_part(parser: argparse.ArgumentParser) -> None:
     _add_programs(parser)
     parser.add_argument("--out", type=Path, default="results.json", help="its other parts are kept (default %(default)s)")
     parser.add_argument("--archives", metavar="DIRECTORY", help="keeps the class data archives for the next run")
+
+
+def _add_native(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--native", type=_executable, metavar="FILE", help="a native executable to measure beside the jars")
 
 
 def _add_jvm(parser: argparse.ArgumentParser) -> None:
@@ -156,6 +175,13 @@ def _positive(text: str) -> int:
     return number
 
 
+def _executable(text: str) -> Path:
+    file = Path(text).resolve()
+    if not shutil.which(file):
+        raise argparse.ArgumentTypeError(f"{file} is not an executable file")
+    return file
+
+
 def _choose(flag: str, text: str, known: list[str]) -> list[str]:
     names = list(dict.fromkeys(filter(None, text.split(","))))
     unknown = [name for name in names if name not in known]
@@ -173,6 +199,15 @@ def _ours(options: argparse.Namespace) -> list[Scrimp]:
     return [Scrimp(name, jar, java, options.java_options, archives / name, options.memory) for name, jar in _jars(options)]
 
 
+def _contestants(options: argparse.Namespace) -> list[Peer]:
+    native = [Native(options.native, options.memory)] if options.native else []
+    return [*_others(options), *_ours(options), *native]
+
+
+def _digest(file: Path) -> str:
+    return "SHA-256 " + hashlib.sha256(file.read_bytes()).hexdigest()[:12]
+
+
 def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
     jars = []
     for text in options.jar or [str(_JAR)]:
@@ -182,7 +217,7 @@ def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
             raise Failure(f"{jar} is missing; build it: mvn -q -DskipTests package")
         jars.append((name or "scrimp", jar))
     names = [name for name, _ in jars]
-    if len(set(names)) < len(names) or set(names) & set(OTHERS):
+    if len(set(names)) < len(names) or set(names) & {*OTHERS, Native.name}:
         raise Failure("--jar: give each a name of its own, NAME=FILE")
     return jars
 
@@ -203,7 +238,8 @@ def _all(options: argparse.Namespace) -> None:
     flags += [f"--peers={options.peers}", f"--out={options.out}", f"--archives={options.archives}"]
     failed = []
     for name in _choose("--parts", options.parts, list(dict.fromkeys([*results.PARTS, *_TABLES]))):
-        with subprocess.Popen([sys.executable, Path(__file__).with_name("run"), name, *flags]) as part:
+        native = [f"--native={options.native}"] if options.native and name in _NATIVE_PARTS else []
+        with subprocess.Popen([sys.executable, Path(__file__).with_name("run"), name, *flags, *native]) as part:
             try:
                 part.wait(_PART_SECONDS)
             except subprocess.TimeoutExpired:
@@ -226,9 +262,11 @@ def _recording(options: argparse.Namespace, others: list[Peer]) -> Iterator[dict
         "seconds": 0,
         "machine": machine.facts(),
         "versions": {name: tools.version(command) for name, command in commands.items()},
-        "jars": {name: "SHA-256 " + hashlib.sha256(jar.read_bytes()).hexdigest()[:12] for name, jar in _jars(options)},
+        "jars": {name: _digest(jar) for name, jar in _jars(options)},
         "failure": "the measurement was interrupted",
     }
+    if options.native:
+        part["versions"][Native.name] = _digest(options.native)
     results.save(options.out, options.part, part)
     began = time.monotonic()
     try:
@@ -245,7 +283,7 @@ def _recording(options: argparse.Namespace, others: list[Peer]) -> Iterator[dict
 
 def _cpu(options: argparse.Namespace) -> None:
     plan = cpu.Plan(
-        peers=[*_others(options), *_ours(options)],
+        peers=_contestants(options),
         scenarios=_scenarios(options),
         warmup_seconds=options.warmup,
         training_seconds=options.training,
@@ -257,10 +295,19 @@ def _cpu(options: argparse.Namespace) -> None:
         cpu.measure(plan, part.setdefault("figures", {}), _say)
 
 
+def _quiet(options: argparse.Namespace) -> None:
+    with _recording(options, _others(options)) as part:
+        part["quiet"] = quiet.measure(_contestants(options), options.windows, options.seconds, _say)
+
+
+def _rate(options: argparse.Namespace) -> None:
+    with _recording(options, _others(options)) as part:
+        part["rate"] = rate.measure(_contestants(options), options.rounds, options.seconds, options.warmup, _say)
+
+
 def _warmup(options: argparse.Namespace) -> None:
     with _recording(options, _others(options)) as part:
-        peers = [*_others(options), *_ours(options)]
-        part["table"] = warmup.table(peers, options.starts, options.seconds, options.ready, _say)
+        part["table"] = warmup.table(_contestants(options), options.starts, options.seconds, options.ready, _say)
 
 
 def _memory(options: argparse.Namespace) -> None:
@@ -271,6 +318,8 @@ def _memory(options: argparse.Namespace) -> None:
 def _table(options: argparse.Namespace) -> None:
     _, table = _TABLES[options.part]
     further = {"others": _others(options)} if "others" in inspect.signature(table).parameters else {}
+    if options.native:
+        further["native"] = options.native
     with _recording(options, further.get("others", [])) as part:
         part["table"] = table(tools.java(options.java), dict(_jars(options)), _say, **further)
 
@@ -288,7 +337,9 @@ def _report(options: argparse.Namespace) -> None:
 
 def _readme(options: argparse.Namespace) -> None:
     missing = results.write_readme(results.read(options.file), _ROOT)
-    _say("Wrote README.md and its chart." + (f" Left out as missing or failed: {', '.join(missing)}." if missing else ""))
+    _say("Wrote README.md, its chart and the page of measurements.")
+    if missing:
+        _say(f"Left out as missing or failed: {', '.join(missing)}.")
 
 
 def _auth(options: argparse.Namespace) -> None:

@@ -6,19 +6,17 @@ every change of speed affects all contestants alike ("duet benchmarking", Bulej 
 
 import time
 from collections.abc import Callable
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
 import exchange
 import origin
 import procfs
 import report
 from failure import Failure
-from peers import Caddy, Peer, Scrimp, Traefik
-from process import enter_own_network
+from peers import Caddy, Ours, Peer, Scrimp, Traefik
 from scenarios import BY_NAME, Scenario
-from stage import Running, Stage
+from stage import Running, Stage, isolate_network
 
 # The longest time for which `until_ratio` extends a scenario.
 FURTHER_SECONDS = 150
@@ -56,10 +54,7 @@ def measure(plan: Plan, figures: dict, say: Callable[[str], None]) -> None:
     for scenario in plan.scenarios:
         if scenario.protocol not in unit.protocols:
             raise Failure(f"{unit.name} cannot run the scenario {scenario.name}; name another proxy first in --peers")
-    if enter_own_network():
-        # BBR paces even loopback. Reno is the only algorithm that every namespace may choose.
-        with suppress(OSError):
-            Path("/proc/sys/net/ipv4/tcp_congestion_control").write_text("reno")
+    isolate_network()
     figures.update(peers=[peer.name for peer in plan.peers], warmup={}, scenarios={}, memory={}, summary={})
     for group in plan.groups():
         with ExitStack() as stack:
@@ -75,8 +70,9 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
     say(f"cpu: starting {', '.join(peer.name for peer in group)}")
     everyone = [stage.start(peer, [site, *plan.scenarios]) for peer in group]
     jars = [running for running in everyone if isinstance(running.peer, Scrimp)]
-    for running in jars:
-        exchange.await_ready(running.peer.name, running.process, running.site.admin_port)
+    for running in everyone:
+        if isinstance(running.peer, Ours):
+            exchange.await_ready(running.peer.name, running.process, running.site.admin_port)
 
     def note_memory(moment: str) -> None:
         for running in everyone:
@@ -88,8 +84,9 @@ def _measure_group(plan: Plan, stage: Stage, group: list[Peer], figures: dict, s
         say(f"cpu: {row}: {cells}; CPU {max(window['busy'] for window in windows):.0%} busy")
 
     note_memory("After the start")
-    for turn, second in enumerate(range(0, plan.warmup_seconds if jars else 0, _WARMUP_WINDOW_SECONDS)):
-        window = _window(stage, everyone, site, _WARMUP_WINDOW_SECONDS, turn)
+    warmup_seconds = plan.warmup_seconds if jars else min(plan.warmup_seconds, _WARMUP_WINDOW_SECONDS)
+    for turn, second in enumerate(range(0, warmup_seconds, _WARMUP_WINDOW_SECONDS)):
+        window = take_window(stage, everyone, site, _WARMUP_WINDOW_SECONDS, turn)
         note("warmup", f"{second}–{second + _WARMUP_WINDOW_SECONDS} s", [window])
     for scenario in plan.scenarios:
         contestants = [running for running in everyone if scenario.protocol in running.peer.protocols]
@@ -114,7 +111,7 @@ def _measure_scenario(plan: Plan, stage: Stage, contestants: list[Running], scen
         stage.load.send_or_fail(scenario, jars * _TRAINING_LOAD, training)
     # This opens the connections to the origin, and lets the compilers finish.
     stage.load.send_or_fail(scenario, [running.port(scenario) for running in contestants], plan.seconds if jars else 1)
-    return take_windows(plan, lambda turn: _window(stage, contestants, scenario, plan.seconds, turn))
+    return take_windows(plan, lambda turn: take_window(stage, contestants, scenario, plan.seconds, turn))
 
 
 def take_windows(plan: Plan, take: Callable[[int], dict], clock: Callable[[], float] = time.monotonic) -> list[dict]:
@@ -130,13 +127,15 @@ def take_windows(plan: Plan, take: Callable[[int], dict], clock: Callable[[], fl
     return windows
 
 
-def _window(stage: Stage, contestants: list[Running], scenario: Scenario, seconds: int, turn: int) -> dict:
+def take_window(stage: Stage, contestants: list[Running], scenario: Scenario, seconds: int, turn: int) -> dict:
     """Loads all contestants at once. In each turn, the load of another contestant begins first."""
     first = turn % len(contestants)
     order = contestants[first:] + contestants[:first]
     sessions = [procfs.session(running.process.pid) for running in order]
     before, began = [procfs.cpu_seconds(session) for session in sessions], time.monotonic()
     failed = stage.load.send(scenario, [running.port(scenario) for running in order], seconds)
+    # The last visitor leaves early, and the idle time until the end of the window counts too.
+    time.sleep(max(0, began + seconds - time.monotonic()))
     for running in order:
         if running.process.ended():
             raise Failure(f"{running.peer.name} ended in the scenario {scenario.name}: {running.process.last_words()}")

@@ -29,14 +29,13 @@ from process import Process
 
 _MONTH_SECONDS = 30 * 24 * 3600
 _ALONE = "one process with ten applications"
-# What is measured, with the goals for the share of a core and the traffic.
-_KINDS = {
-    "load balancer of a cluster of six": ("0.3", "3"),
-    "backend of a cluster of six": ("0.3", "1"),
-    _ALONE: ("0.3", ""),
-    "load balancer of one tunnel": ("0.3", "3"),
-    "backend behind a tunnel": ("0.3", "1"),
-}
+_KINDS = (
+    "load balancer of a cluster of six",
+    "backend of a cluster of six",
+    _ALONE,
+    "load balancer of one tunnel",
+    "backend behind a tunnel",
+)
 
 
 class _Engine(http.server.BaseHTTPRequestHandler):
@@ -233,13 +232,13 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: 
                 values.append(_counters(process))
         used = {name: _threads(site[_ALONE][0]) - before[name] for name, site in sites.items()}
     rows = []
-    for kind, (cpu_goal, traffic_goal) in _KINDS.items():
+    for kind in _KINDS:
         for name, site in sites.items():
             periods = [pair for process in site[kind] for pair in zip(readings[process], readings[process][1:])]
             cpu, wake_ups, traffic = ([(b[i] - a[i]) / (b[0] - a[0]) for a, b in periods] for i in (1, 2, 3))
-            cells = [_spread([100 * share for share in cpu], 2), cpu_goal, f"{max(0, statistics.median(wake_ups)):.0f}"]
-            rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2), traffic_goal])
-    head = ["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"]
+            cells = [_spread([100 * share for share in cpu], 2), f"{max(0, statistics.median(wake_ups)):.0f}"]
+            rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2)])
+    head = ["Idle", "jar", "% of a core", "wake-ups a second", "GB a month, in and out"]
     return report.markdown(head, rows) + "\n\n" + _thread_table(used, seconds)
 
 
@@ -278,7 +277,7 @@ def _fault(net: _Network, balancer: Process, hit: Callable[[], object]) -> list[
             end.set()
     good = [took for took in times if took is not None]
     slow = sum(took > 0.5 for took in good)
-    return [str(len(times)), str(len(times) - len(good)), "0", str(slow), f"{max(good, default=0):.1f}", *seconds]
+    return [str(len(times)), str(len(times) - len(good)), str(slow), f"{max(good, default=0):.1f}", *seconds]
 
 
 def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], members: int = 100) -> str:
@@ -314,5 +313,5 @@ def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], 
                 ("its machine falls silent", lambda: _output(unplug)),
             ):
                 rows.append([fault, name, *_fault(net, first, hit)])
-    head = ["requests", "failed", "goal", "over 0.5 s", "slowest, s", "suspected after, s", "removed after, s"]
+    head = ["requests", "failed", "over 0.5 s", "slowest, s", "suspected after, s", "removed after, s"]
     return report.markdown([f"{members} members", "jar", *head], sorted(rows, key=lambda row: row[0]))

@@ -149,4 +149,4 @@ def table(jars: list[Scrimp], say: Callable[[str], None]) -> str:
         with ExitStack() as stack:
             columns.append(_measure(stack, Stage(stack), jar))
     rows = [[row, *(column[row] for column in columns)] for row in columns[0]]
-    return markdown(["Resident MB (of which not backed by files)", *(title(jar.name) for jar in jars)], rows)
+    return markdown(["Resident MB (of which anonymous)", *(title(jar.name) for jar in jars)], rows)

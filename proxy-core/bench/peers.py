@@ -21,6 +21,8 @@ _NGINX_CONNECTIONS = 2560
 # Idle connections to the origin that a peer may keep: more than any scenario has at a time.
 _KEPT = 1024
 _MACHINE_BYTES = 512 << 20
+# The default of limits.memory on a machine of that size.
+_MACHINE_MEMORY_LIMIT = "192m"
 
 
 @dataclass(frozen=True)
@@ -251,54 +253,75 @@ class Scrimp:
     memory: str | None = None  # limits.memory; None for the default of this jar on a machine of 512 MB
 
     def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
-        file, configuration = site.directory / "scrimp.json", self._configuration(site)
-        if self.memory:
-            configuration["limits"]["memory"] = self.memory
-        file.write_text(json.dumps(configuration, indent=2))
+        file = _write_configuration(site, self.memory)
         options = [*packaged_options(self.java, self.jar, "lb", file, self.archives), *self.options.split()]
         command = [self.java, *options, "-jar", str(self.jar), "lb", "-c", str(file)]
         # The default belongs to the machine's real load balancer.
         return command, {"STATE_DIRECTORY": str(site.directory / "state")}
 
-    @staticmethod
-    def _configuration(site: Site) -> dict:
-        web = {"name": "web", "listen-port": site.http_port, "protocol": "http", "domains": [HOST]}
-        raw = {"name": "raw", "listen-port": site.tcp_port, "protocol": "tcp"}
-        backends, encryption = [web, raw], {}
-        if site.certificate:
-            backends.append({**web, "name": "web-by-tls", "listen-port": site.https_port})
-            encryption = {
-                "tls-chain-location": str(site.certificate.chain),
-                "tls-key-location": str(site.certificate.key),
-                "plain-ports": [site.http_port],
-                "https-redirect-port": "off",
-            }
-        if site.http3:
-            encryption["http3"] = True
-        if site.gzip:
-            backends.append({**web, "name": "compressed", "paths": ["/gzip"], "compress": True})
-        files = [{**web, "name": "files", "paths": ["/files"], "files": str(site.files)}] if site.files else []
-        return {
-            "bind-address": "127.0.0.1",
-            "port": 0,
-            "provider": "dummy",
-            "resolver": "dummy",
-            "admin-address": f"127.0.0.1:{site.admin_port}",
-            "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
-            **encryption,
-            "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
-            "timeouts": {
-                "client-header": "10s",
-                "client-idle": "600s",
-                "connect": "3s",
-                "first-byte": "60s",
-                "drain": "1s",
-            },
-            "access-log": {"format": "off"},
+
+@dataclass
+class Native:
+    """Our native executable."""
+
+    name = "native"
+    protocols = Scrimp.protocols
+
+    executable: Path
+    memory: str | None = None  # limits.memory; None for the default on a machine of 512 MB
+
+    def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
+        file = _write_configuration(site, self.memory or _MACHINE_MEMORY_LIMIT)
+        return [str(self.executable), "lb", "-c", str(file)], {"STATE_DIRECTORY": str(site.directory / "state")}
+
+
+def _write_configuration(site: Site, memory: str | None) -> Path:
+    file, configuration = site.directory / "scrimp.json", _configuration(site)
+    if memory:
+        configuration["limits"]["memory"] = memory
+    file.write_text(json.dumps(configuration, indent=2))
+    return file
+
+
+def _configuration(site: Site) -> dict:
+    web = {"name": "web", "listen-port": site.http_port, "protocol": "http", "domains": [HOST]}
+    raw = {"name": "raw", "listen-port": site.tcp_port, "protocol": "tcp"}
+    backends, encryption = [web, raw], {}
+    if site.certificate:
+        backends.append({**web, "name": "web-by-tls", "listen-port": site.https_port})
+        encryption = {
+            "tls-chain-location": str(site.certificate.chain),
+            "tls-key-location": str(site.certificate.key),
+            "plain-ports": [site.http_port],
+            "https-redirect-port": "off",
         }
+    if site.http3:
+        encryption["http3"] = True
+    if site.gzip:
+        backends.append({**web, "name": "compressed", "paths": ["/gzip"], "compress": True})
+    files = [{**web, "name": "files", "paths": ["/files"], "files": str(site.files)}] if site.files else []
+    return {
+        "bind-address": "127.0.0.1",
+        "port": 0,
+        "provider": "dummy",
+        "resolver": "dummy",
+        "admin-address": f"127.0.0.1:{site.admin_port}",
+        "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
+        **encryption,
+        "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
+        "timeouts": {
+            "client-header": "10s",
+            "client-idle": "600s",
+            "connect": "3s",
+            "first-byte": "60s",
+            "drain": "1s",
+        },
+        "access-log": {"format": "off"},
+    }
 
 
-Peer = Nginx | HAProxy | Caddy | Traefik | Scrimp
+Ours = Scrimp | Native
+Peer = Nginx | HAProxy | Caddy | Traefik | Ours
 OTHERS = {peer.name: peer for peer in (Nginx(), HAProxy(), Caddy(), Traefik())}
 
 

@@ -27,7 +27,6 @@ class Scenario:
     clients: list[Clients]
     paths: tuple[str, ...] = ("/small",)
     headers: tuple[str, ...] = ()
-    goal: float | None = None  # our CPU time per request at most, as a multiple of nginx's
     training_seconds: int = 15  # of load that is not measured, in which a JVM compiles the code for this scenario
 
     def encrypted(self) -> bool:
@@ -55,19 +54,20 @@ BROWSER_HEADERS = (
 _BROWSERS = [Clients(10, 50, streams=6, kept=False), Clients(10, 20, kept=False)]
 _STEADY = [Clients(20, 50)]
 
-# What the README shows. One process serves them in this order.
+# What `run cpu` measures by default. One process serves them in this order.
 HEADLINE = [
-    Scenario("site", "A site: TLS, HTTP/2 and 1.1, mixed sizes", "https", _BROWSERS, VISITED, BROWSER_HEADERS, goal=1),
-    Scenario("small", "HTTP keep-alive", "http", _STEADY, goal=1),
-    Scenario("tls", "HTTPS keep-alive", "https", _STEADY, goal=1),
-    Scenario("h2", "HTTP/2", "https", [Clients(20, 50, streams=6)], goal=1),
+    Scenario("site", "A site: TLS, HTTP/2 and 1.1, mixed sizes", "https", _BROWSERS, VISITED, BROWSER_HEADERS),
+    Scenario("small", "HTTP keep-alive", "http", _STEADY),
+    Scenario("tls", "HTTPS keep-alive", "https", _STEADY),
+    Scenario("h2", "HTTP/2", "https", [Clients(20, 50, streams=6)]),
     Scenario("100k", "HTTP/2, 100 KB", "https", [Clients(5, 20, streams=6)], ("/100k",), training_seconds=4),
-    Scenario("close", "A connection per request", "http", [Clients(250, 1, kept=False)], goal=1.25, training_seconds=30),
+    Scenario("close", "A connection per request", "http", [Clients(250, 1, kept=False)], training_seconds=30),
     Scenario("handshake", "A TLS handshake per request", "https", [Clients(50, 1, kept=False)]),
     Scenario("tcp-small", "TCP", "tcp", _STEADY),
     Scenario("file", "A static file of 10 KB", "files", _STEADY, ("/files/10k",)),
 ]
 _FURTHER = [
+    Scenario("quiet", "A quiet site", "https", [Clients(1, 10, streams=6, kept=False)], VISITED, BROWSER_HEADERS),
     Scenario("1m", "HTTP keep-alive, 1 MB", "http", [Clients(5, 10)], ("/1m",)),
     Scenario("1000", "1,000 keep-alive connections", "http", [Clients(1000, 2)]),
     Scenario("tcp-bulk", "TCP, 1 MB", "tcp", [Clients(5, 10)], ("/1m",)),

@@ -2,7 +2,7 @@
 
 import os
 import tempfile
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,8 +13,16 @@ import origin
 import peers
 from load import Load
 from peers import Peer, Site
-from process import Process
+from process import Process, enter_own_network
 from scenarios import Scenario
+
+
+def isolate_network() -> None:
+    """Moves this process into its own network namespace, if that is permitted."""
+    if enter_own_network():
+        # BBR paces even loopback. Reno is the only algorithm that every namespace may choose.
+        with suppress(OSError):
+            Path("/proc/sys/net/ipv4/tcp_congestion_control").write_text("reno")
 
 
 @dataclass(frozen=True)

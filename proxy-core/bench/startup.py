@@ -25,17 +25,19 @@ _COMMANDS = ("status", "show", "config validate", "add blog=9,blog.example.com@{
 
 
 class _Installation:
-    """One jar with the scripts of the package, moved to a temporary directory."""
+    """A jar with the scripts of the package in a temporary directory, or a native executable if `java` is None."""
 
-    def __init__(self, java: str, jar: Path, home: Path, ports: machine.Ports, endpoint: int, cpu: int) -> None:
+    def __init__(self, java: str | None, program: Path, home: Path, ports: machine.Ports, endpoint: int, cpu: int) -> None:
         self.seconds: dict[str, list[float]] = defaultdict(list)
         self._home, self._cpu = home, cpu
-        self._plain = [java, "-jar", str(jar)]
-        self._launcher = str(home / "bin/scrimp")
+        self._plain = [java, "-jar", str(program)]
+        self._launcher = str(home / "bin/scrimp" if java else program)
         self._port = ports.free()
         self._process: Process | None = None
-        self._unpack(jar)
-        (home / "bin/java").symlink_to(java)
+        (home / "apps.d").mkdir(parents=True)
+        if java:
+            self._unpack(program)
+            (home / "bin/java").symlink_to(java)
         application = {"name": "site", "listen-port": self._port, "application-port": endpoint, "domains": [HOST]}
         (home / "apps.d/site.yaml").write_text(json.dumps(application))
         configuration = {
@@ -56,7 +58,7 @@ class _Installation:
         )
 
     def _unpack(self, jar: Path) -> None:
-        for directory in ("bin", "libexec/scrimplb", "share/scrimplb", "cache", "apps.d"):
+        for directory in ("bin", "libexec/scrimplb", "share/scrimplb", "cache"):
             (self._home / directory).mkdir(parents=True)
         (self._home / "share/scrimplb/scrimp-proxy.jar").write_bytes(jar.read_bytes())
         scripts = jar.with_suffix(".dist") if jar.with_suffix(".dist").is_dir() else _SCRIPTS
@@ -79,7 +81,7 @@ class _Installation:
         exchange.await_answer("Scrimp LB", process, self._port)
         # Fields 14 to 17 include the children that have ended, such as a JVM that the launcher ran.
         ticks = Path(f"/proc/{process.pid}/stat").read_text().rpartition(")")[2].split()[11:15]
-        row = "Start until the first answer, " + ("packaged" if packaged else "plain `java -jar`")
+        row = "Start until the first answer" + ("" if packaged else ", plain `java -jar`")
         self.seconds[row].append(sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"))
         # /readyz cannot be used here, because only one of the processes gets the default HTTP port.
         deadline = time.monotonic() + exchange.START_SECONDS
@@ -90,7 +92,8 @@ class _Installation:
 
     def command(self, line: str) -> None:
         arguments = line.format(port=self._port).split()
-        self._run(f"`scrimp {arguments[0]}`", ["taskset", "-c", str(self._cpu), self._launcher, *arguments])
+        words = " ".join(filter(str.isalpha, arguments))
+        self._run(f"`scrimp {words}`", ["taskset", "-c", str(self._cpu), self._launcher, *arguments])
 
     def stop(self) -> None:
         if self._process:
@@ -109,35 +112,36 @@ class _Installation:
         self.seconds[row].append(usage.ru_utime + usage.ru_stime)
 
 
-def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 3) -> str:
+def table(java: str, jars: dict[str, Path], say: Callable[[str], None], native: Path | None = None, rounds: int = 3) -> str:
     """The scripts for NAME.jar are taken from the directory NAME.dist if it exists, and otherwise from app/dist."""
     cpus, ports = machine.choose_cpus(), machine.Ports()
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-startup-")))
         endpoints = (ports.free(), ports.free())
         stack.callback(origin.start(directory, endpoints, cpus.load).stop)
-        installations = [
-            _Installation(java, jar, directory / name, ports, endpoints[0], cpus.proxy) for name, jar in jars.items()
-        ]
-        threads = stack.enter_context(ThreadPoolExecutor(len(jars)))
-        for installation in installations:
+        packages = {
+            name: _Installation(java, jar, directory / name, ports, endpoints[0], cpus.proxy) for name, jar in jars.items()
+        }
+        everyone = dict(packages)
+        if native:
+            everyone[peers.Native.name] = _Installation(None, native, directory / "native", ports, endpoints[0], cpus.proxy)
+        threads = stack.enter_context(ThreadPoolExecutor(len(everyone)))
+        for installation in everyone.values():
             stack.callback(installation.stop)
 
-        def together(step: Callable[..., None], *arguments: object) -> None:
-            list(threads.map(lambda installation: step(installation, *arguments), installations))
+        def together(group: dict[str, _Installation], step: Callable[..., None], *arguments: object) -> None:
+            list(threads.map(lambda installation: step(installation, *arguments), group.values()))
 
         say("installing …")
-        together(_Installation.install)
+        together(packages, _Installation.install)
         for number in range(rounds):
             say(f"starts and commands, round {number + 1} …")
-            together(_Installation.start, False)
-            together(_Installation.stop)
-            together(_Installation.start, True)
+            together(packages, _Installation.start, False)
+            together(packages, _Installation.stop)
+            together(everyone, _Installation.start, True)
             for command in _COMMANDS:
-                together(_Installation.command, command)
-            together(_Installation.stop)
-    rows = [
-        [row, *(spread(installation.seconds[row]) for installation in installations)]
-        for row in installations[0].seconds
-    ]
-    return markdown(["Seconds of CPU time", *jars], rows)
+                together(everyone, _Installation.command, command)
+            together(everyone, _Installation.stop)
+    columns = [installation.seconds for installation in everyone.values()]
+    rows = [[row, *(spread(column[row]) if row in column else "–" for column in columns)] for row in columns[0]]
+    return markdown(["Seconds of CPU time", *everyone], rows)

@@ -19,6 +19,7 @@ import cli
 import cpu
 import endurance
 import results
+import summary
 import syscalls
 import tools
 from cpu import FURTHER_SECONDS, Plan, take_windows
@@ -39,6 +40,18 @@ def window(busy: float = 0.5, errors: dict[str, int] | None = None, **micros: fl
 
 def figures(only: dict) -> dict:
     return {"peers": list(only["us"]), "scenarios": {"small": [only]}, "warmup": {"0–10 s": [only]}, "memory": {}}
+
+
+def entry(*jars: str) -> dict:
+    return {"date": "today", "machine": {"cpu": "test"}, "versions": {}, "jars": {jar: f"digest of {jar}" for jar in jars}}
+
+
+def measured(only: dict, *jars: str) -> dict:
+    """Returns the parts that the README needs, with all figures derived from one window."""
+    costs, part = only["us"], entry(*jars)
+    quiet = {"seconds": 1, "windows": [only], "start": costs, "memory": {peer: (2 * us, us) for peer, us in costs.items()}}
+    rate = {peer: [{"rate": 1e6 / us, "p99_ms": us, "busy": 1}] for peer, us in costs.items()}
+    return {"cpu": part | {"figures": figures(only)}, "quiet": part | {"quiet": quiet}, "rate": part | {"rate": rate}}
 
 
 def h2load_output(succeeded: int, status_2xx: int, data: int = 0) -> str:
@@ -97,8 +110,10 @@ class Ratios(unittest.TestCase):
     def test_include_work_that_comes_in_bursts(self):
         windows = [window(nginx=10, scrimp=cost) for cost in (9, 9, 24, 9, 9)]
         seen = figures(windows[0]) | {"scenarios": {"small": windows}}
-        self.assertIn("| 1.20 [0.90–2.40] | 1.00, missed |", cpu_tables(seen, ["scrimp"]))
-        self.assertIn(">1.20<", chart.svg(seen, "scrimp"))
+        self.assertIn("| 1.20 [0.90–2.40] |", cpu_tables(seen))
+        parts = measured(windows[0], "scrimp")
+        parts["quiet"]["quiet"]["windows"] = windows
+        self.assertAlmostEqual(summary.panels(parts)["CPU, quiet site"]["scrimp"], 1.2)
 
     def test_use_the_nginx_of_the_same_group(self):
         windows = [window(nginx=10, scrimp=9), window(nginx=20, caddy=60)]
@@ -108,8 +123,8 @@ class Ratios(unittest.TestCase):
         self.assertEqual(cpu_cell([window(busy=0.9, nginx=10, scrimp=9)], "scrimp"), "0.90 †")
 
     def test_are_withheld_if_requests_failed(self):
-        text = cpu_tables(figures(window(errors={"scrimp": 3}, nginx=10, scrimp=9)), ["scrimp"])
-        self.assertIn("| 3 failed requests | 1.00, missed |", text)
+        text = cpu_tables(figures(window(errors={"scrimp": 3}, nginx=10, scrimp=9)))
+        self.assertIn("| 3 failed requests |", text)
 
 
 class Windows(unittest.TestCase):
@@ -149,14 +164,21 @@ class Report(unittest.TestCase):
         self.addCleanup(directory.cleanup)
         self.root = Path(directory.name)
 
-    def test_says_whether_a_goal_is_met(self):
-        self.assertIn("| 0.90 | 1.00, met |", cpu_tables(figures(window(nginx=10, scrimp=9)), ["scrimp"]))
-        self.assertIn("| 1.02 | 1.00, missed |", cpu_tables(figures(window(nginx=10, scrimp=10.2)), ["scrimp"]))
+    def test_a_rate_is_a_lower_bound_if_the_proxy_had_cpu_time_left(self):
+        parts = measured(window(nginx=10, scrimp=20), "scrimp")
+        parts["rate"]["rate"]["nginx"][0]["busy"] = 0.7
+        self.assertIn("| 50,000 | ≥ 100,000 |", summary.table(parts))
+        self.assertIn("did not use its whole CPU", summary.table(parts))
+
+    def test_the_readme_does_not_mix_builds(self):
+        parts = measured(window(nginx=10, scrimp=20), "scrimp")
+        parts["rate"]["jars"] = {"scrimp": "another digest"}
+        self.assertRaisesRegex(Failure, "same jars", results.write_readme, parts, self.root)
 
     def test_is_drawn_with_the_cheapest_proxy_first_and_bars_to_scale(self):
-        parts = ElementTree.fromstring(chart.svg(figures(window(nginx=10, caddy=40, before=30, after=20)), "after"))
+        parts = ElementTree.fromstring(chart.svg({"CPU": {"nginx": 1, "caddy": 4, "scrimp": 2}}))
         texts = [part.text for part in parts if part.text]
-        self.assertEqual(texts[2:], ["nginx", "1.00", "Scrimp LB", "2.00", "Caddy", "4.00"])
+        self.assertEqual(texts, ["CPU", "nginx", "1", "Scrimp LB", "2", "Caddy", "4"])
         widths = [float(part.get("width")) for part in parts if part.tag.endswith("rect")][1:]
         self.assertEqual([width / widths[0] for width in widths], [1, 2, 4])
 
@@ -175,19 +197,22 @@ class Report(unittest.TestCase):
         self.assertRaisesRegex(Failure, "complete measurement", results.write_readme, parts, self.root)
 
     def test_the_readme_shows_only_the_last_jar_even_where_it_loses(self):
-        readme = self.root / "README.md"
-        readme.write_text((Path(__file__).resolve().parents[2] / "README.md").read_text())
-        (self.root / "app/docs/images").mkdir(parents=True)
-        part = {"date": "today", "machine": {"cpu": "test"}, "versions": {}, "jars": {"before": "", "after": ""}}
-        parts = {"cpu": part | {"figures": figures(window(nginx=10, before=77.7, after=20))}}
-        parts["idle"] = part | {"table": "| | jar | % |\n|---|---|---|\n| alone | before | 7.77 |\n| alone | after | 0.3 |"}
+        files = [self.root / name for name in ("README.md", "app/docs/reference/measurements.md", "app/docs/images/speed.svg")]
+        for file in files:
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.write_text((Path(__file__).resolve().parents[2] / file.relative_to(self.root)).read_text())
+        parts = measured(window(nginx=10, before=777, after=20, native=15), "before", "after")
+        idle = "| | jar | % |\n|---|---|---|\n| alone | before | 77.7 |\n| alone | after | 0.3 |"
+        parts["idle"] = entry("before", "after") | {"table": idle}
         self.assertIn("line", results.write_readme(parts, self.root))
-        text = readme.read_text()
-        for expected in ("| nginx | Scrimp LB | Goal |", "| 2.00 | 1.00, missed |", "| alone | 0.3 |", "## More"):
-            self.assertIn(expected, text)
-        self.assertNotIn("7.77", text)
+        readme, page, picture = (file.read_text() for file in files)
+        for expected in ("| Scrimp LB | Native | nginx |", "| CPU, quiet site | 2.0 | 1.5 | 1.0 |", "| 40 (20) |", "## More"):
+            self.assertIn(expected, readme)
+        for expected in ("| nginx | Scrimp LB | Native |", "| 2.00 | 1.50 |", "| alone | 0.3 |", "digest of after"):
+            self.assertIn(expected, page)
+        self.assertNotRegex(readme + page + picture, r"77\.?7")
         results.write_readme(parts, self.root)
-        self.assertEqual(readme.read_text(), text)
+        self.assertEqual([file.read_text() for file in files], [readme, page, picture])
 
 
 class Strace(unittest.TestCase):

@@ -31,15 +31,14 @@ class Kind:
     title: str
     path: str
     connections: int
-    goal: float
     unit: str
     upload: bool = False
 
 
 KINDS = (
-    Kind("Small requests", "/small", 32, 0.8, "request"),
-    Kind("Downloads", "/1m", 4, 0.6, "MB"),
-    Kind("Uploads", "/upload", 4, 0.6, "MB", upload=True),
+    Kind("Small requests", "/small", 32, "request"),
+    Kind("Downloads", "/1m", 4, "MB"),
+    Kind("Uploads", "/upload", 4, "MB", upload=True),
 )
 
 
@@ -74,7 +73,7 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: 
                 for name, host in list(runs)[:: -1 if number % 2 else 1]:
                     runs[name, host].append(load(directory, pairs[name], host, kind, seconds, cpus.load))
             rows += [_row(kind, name, runs[name, _DIRECT][1:], runs[name, _TUNNEL][1:]) for name in pairs]
-    head = ["", "jar", "direct by TLS, a second", "tunnel, a second", "tunnel of direct", "goal"]
+    head = ["", "jar", "direct by TLS, a second", "tunnel, a second", "tunnel of direct"]
     head += ["load balancer, CPU µs direct", "through the tunnel", "backend, CPU µs", "of direct, by CPU time"]
     lines = [f"| {' | '.join(line)} |" for line in (head, ["---"] * len(head), *rows)]
     return "\n".join(lines) + (
@@ -94,7 +93,7 @@ def _row(kind: Kind, name: str, direct: list[Run], tunnel: list[Run]) -> list[st
     both = list(zip(direct, tunnel))
     row = [f"{kind.title}, {kind.connections} connections, by the {kind.unit}", name]
     row += [f"{median(runs, 'rate'):,.0f}" for runs in (direct, tunnel)]
-    row += [spread([through.rate / plain.rate for plain, through in both]), str(kind.goal)]
+    row += [spread([through.rate / plain.rate for plain, through in both])]
     row += [f"{cpu:,.1f}" for cpu in (median(direct, "balancer"), median(tunnel, "balancer"), median(tunnel, "backend"))]
     return [*row, spread([plain.balancer / max(through.balancer, through.backend) for plain, through in both])]
 

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 import exchange
-from peers import Peer, Scrimp
+from peers import Ours, Peer, Scrimp
 from report import markdown, spread, title
 from scenarios import BY_NAME
 from stage import Stage
@@ -15,7 +15,6 @@ from stage import Stage
 _VISITORS_A_SECOND = 5
 _REQUESTS_A_VISITOR = 20
 _RATE = _VISITORS_A_SECOND * _REQUESTS_A_VISITOR
-_GOAL_MS = 50
 
 
 def table(peers: list[Peer], starts: int, seconds: int, ready: bool, say: Callable[[str], None]) -> str:
@@ -35,11 +34,11 @@ def table(peers: list[Peer], starts: int, seconds: int, ready: bool, say: Callab
     if seconds > 1:
         periods["The same without the first second"] = slice(_RATE, None)
     rows = [
-        [name, *(spread([p99(latencies[period]) for latencies in runs], 0) for runs in seen.values()), str(_GOAL_MS)]
+        [name, *(spread([p99(latencies[period]) for latencies in runs], 0) for runs in seen.values())]
         for name, period in periods.items()
     ]
     beginning = "readiness" if ready else "the first answer"
-    return markdown([f"p99 in ms from {beginning}, at {_RATE} requests a second", *map(title, seen), "Goal"], rows)
+    return markdown([f"p99 in ms from {beginning}, at {_RATE} requests a second", *map(title, seen)], rows)
 
 
 def p99(values: list[float]) -> float:
@@ -50,7 +49,7 @@ def _latencies(stage: Stage, peer: Peer, seconds: int, ready: bool) -> list[floa
     """Returns milliseconds in the order of the visitors, who arrive on time however long the earlier ones wait."""
     site = BY_NAME["site"]
     running = stage.start(peer, [site])
-    if ready and isinstance(peer, Scrimp):
+    if ready and isinstance(peer, Ours):
         exchange.await_ready(peer.name, running.process, running.site.admin_port)
     count, began, visits = seconds * _VISITORS_A_SECOND, time.monotonic(), []
     with ThreadPoolExecutor(count) as threads:

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Measures 10,000 applications with ten endpoints each. The limits are so generous that only an absurd result exceeds them on
- * any machine; see bench/README.md for measured figures. Prints each figure in one line, {@code FIGURE name: value}.
+ * any machine. Prints each figure in one line, {@code FIGURE name: value}.
  */
 final class RoutingScaleTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));

@@ -1,0 +1,37 @@
+"""A quiet site from the moment of its start. At this load, a JVM needs a long time to compile its code."""
+
+from collections.abc import Callable
+from contextlib import ExitStack
+
+import cpu
+import exchange
+import origin
+import procfs
+import report
+from failure import Failure
+from peers import Ours, Peer
+from scenarios import BY_NAME
+from stage import Stage, isolate_network
+
+
+def measure(peers: list[Peer], windows: int, seconds: int, say: Callable[[str], None]) -> dict:
+    """Returns the CPU seconds until each proxy's first answer, the windows, and the memory after the last window."""
+    scenario = BY_NAME["quiet"]
+    isolate_network()
+    with ExitStack() as stack:
+        stage, everyone, start = Stage(stack), [], {}
+        for peer in peers:
+            say(f"quiet: starting {peer.name}")
+            running = stage.start(peer, [scenario])
+            start[peer.name] = procfs.cpu_seconds(procfs.session(running.process.pid))
+            everyone.append(running)
+            if isinstance(peer, Ours):
+                exchange.await_ready(peer.name, running.process, running.site.admin_port)
+        taken = [cpu.take_window(stage, everyone, scenario, seconds, turn) for turn in range(windows)]
+        memory = {running.peer.name: procfs.megabytes(running.process.pid) for running in everyone}
+        # The responses are checked last, because these requests would warm the proxies up.
+        for running in everyone:
+            exchange.check(running.peer.name, running.port(scenario), "/small", origin.SMALL, True)
+            if report.errors(taken, running.peer.name):
+                raise Failure(f"requests to {running.peer.name} failed")
+    return {"seconds": seconds, "start": start, "windows": taken, "memory": memory}
