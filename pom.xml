@@ -653,7 +653,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see CONTRIBUTING.md. -->
+      <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see app/docs/development/testing.md. -->
       <id>mutation</id>
       <properties>
         <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.registry.Admission,*.registry.Candidate,*.registry.ClaimPolicy,*.registry.Guards,*.registry.MergedApplication,*.registry.Planner,*.registry.RouteAssignment</targetClasses>

@@ -70,7 +70,7 @@
 
   <profiles>
     <profile>
-      <!-- Coverage-guided fuzzing on demand; see CONTRIBUTING.md. The targets need no class of the fuzzer's. -->
+      <!-- Coverage-guided fuzzing on demand; see app/docs/development/testing.md. The targets need no class of the fuzzer's. -->
       <id>fuzz</id>
       <properties>
         <jazzer.version>0.28.0</jazzer.version>

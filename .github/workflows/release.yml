@@ -1,5 +1,5 @@
-# A tag such as v1.0.0 publishes the release files, the image, and the site with install.sh and the APT repository.
-# CONTRIBUTING.md lists the settings that the repository needs.
+# A tag such as v1.0.0 publishes the release files, the image, and the site with the manual, install.sh and the APT repository.
+# app/docs/development/releasing.md lists the settings that the repository needs.
 name: Release
 
 on:
@@ -101,6 +101,17 @@ jobs:
           pattern: "{ubuntu-24.04,ubuntu-24.04-arm}"
           merge-multiple: true
           path: app/target/release
+      - name: Build the manual with the same MkDocs as .ci/run
+        run: |
+          mkdir app/target/documentation
+          docker run --rm --env SITE_URL --env SOURCE_URL --env DEBIAN_FRONTEND=noninteractive \
+            --volume "$PWD:/src:ro" --volume "$PWD/app/target/documentation:/out" debian:bookworm bash -ec '
+              apt-get update -q
+              apt-get install -y -q --no-install-recommends mkdocs mkdocs-material python3-pymdownx
+              /src/app/dist/build-manual /out'
+        env:
+          SITE_URL: ${{ steps.pages.outputs.base_url }}
+          SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
       - id: release
         run: app/dist/publish release
         env:

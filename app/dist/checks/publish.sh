@@ -85,6 +85,8 @@ check_publish_refusals() {
   protected=$(make_signing_key passphrase)
   stage_release 1.0.0
   quietly run_publish v1.0.0 check
+  refuses_to_publish v1.0.0 'the manual is missing'
+  quietly "$top/app/dist/build-manual" "$forge/app/target/documentation"
   for step in check release; do
     refuses_to_publish v1.0.1 'pom.xml has version 1.0.0' $step
     refuses_to_publish very-old 'must look like' $step
@@ -106,6 +108,7 @@ publishes() {
   same "the output for $1" "latest=$2" "$(cat "$forge/output")"
   has "the release $1" "--latest=$2 --prerelease=$3" "$(cat "$forge/arguments")"
   quietly env -C "$forge/releases/v$1" sh -c 'gpgv --keyring ./key.gpg SHA256SUMS.asc SHA256SUMS && sha256sum --check SHA256SUMS'
+  quietly ls "$forge"/app/target/site/{index.html,search/search_index.json,download.html,install.sh,apt/InRelease}
   check_published_image "$1" "$1"
 }
 

@@ -10,7 +10,7 @@ import java.lang.management.ThreadMXBean;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** Prints the time for planning 1,000 applications. It runs only when named; CONTRIBUTING.md has the command. */
+/** Prints the time for planning 1,000 applications. It runs only when named; see development/testing.md. */
 class PlannerBenchmark {
 
     private static final int WARM_UP = 150;

@@ -1,0 +1,25 @@
+version: 2
+updates:
+  - package-ecosystem: maven
+    directory: /
+    schedule:
+      interval: weekly
+    groups:
+      # Netty and its native TLS library must match.
+      netty:
+        patterns: ["io.netty:*"]
+      minor:
+        exclude-patterns: ["io.netty:*"]
+        update-types: [minor, patch]
+    ignore:
+      # Later versions do not run on JDK 17.
+      - dependency-name: com.google.errorprone:error_prone_core
+        versions: ["[2.43,)"]
+
+  - package-ecosystem: github-actions
+    directory: /
+    schedule:
+      interval: monthly
+    groups:
+      actions:
+        patterns: ["*"]
