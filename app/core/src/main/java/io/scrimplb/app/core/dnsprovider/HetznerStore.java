@@ -20,12 +20,12 @@ record HetznerStore(JsonApi api) implements ProviderStore {
 
     /** An RRSet, or the part of one that a request changes. Empty fields are not sent. */
     private record RrSet(
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<Value> records,
             @Nullable String name,
             @Nullable String type,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long ttl,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) List<Value> records) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) long ttl) {
         RrSet(long ttl, List<Value> records) {
-            this(null, null, ttl, records);
+            this(records, null, null, ttl);
         }
     }
 
@@ -48,7 +48,7 @@ record HetznerStore(JsonApi api) implements ProviderStore {
                 act("DELETE", recordSet, null);
             }
         } else if (present == null) {
-            act("POST", all, new RrSet(relative, wanted.type(), wanted.ttlSeconds(), values));
+            act("POST", all, new RrSet(values, relative, wanted.type(), wanted.ttlSeconds()));
         } else {
             if (!same(present.records(), wanted)) {
                 act("POST", recordSet + "/actions/set_records", new RrSet(0, values));

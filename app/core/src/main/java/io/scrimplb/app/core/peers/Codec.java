@@ -19,7 +19,7 @@ public record Codec<M>(Function<M, String> encoder, Decoder<M> decoder) {
 
     /** Returns a JSON codec for a record type, or for a sealed interface implemented by records. */
     public static <M> Codec<M> of(Class<M> type) {
-        return new Codec<>(message -> Json.text(message, type), text -> Json.read(text, type));
+        return new Codec<>(message -> Json.text(message, type), text -> Json.read(Json.parse(text), type));
     }
 
     /**

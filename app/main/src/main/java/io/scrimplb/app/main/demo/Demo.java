@@ -1,6 +1,5 @@
 package io.scrimplb.app.main.demo;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.access.ConsoleFeature;
 import io.scrimplb.app.core.config.Overrides;
@@ -15,6 +14,7 @@ import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
@@ -105,14 +105,14 @@ public final class Demo implements RunningRole {
 
     private void start() throws StartException, IOException, ConfigException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
-        ObjectMapper json = new ObjectMapper();
-        ObjectNode config = common(json, loopback);
+
+        ObjectNode config = common(loopback);
         config.put("admin-address", loopback.getHostAddress() + ":" + adminPort);
         config.put("balance", "round-robin")
                 // Use a fresh state directory, or the load balancer would look for the backends of the previous demo.
                 .put("state-dir", directory.resolve("state").toString());
         LoadBalancer loadBalancer = LoadBalancer.start(
-                load(json, config, "lb", Role.LOAD_BALANCER),
+                load(config, "lb", Role.LOAD_BALANCER),
                 new ListenDefaults(loopback, port, ListenerTlsPolicy.HTTPS_PORT));
         parts.add(loadBalancer);
         if (!loadBalancer.listeners().containsKey(Integer.toString(port))) {
@@ -122,14 +122,14 @@ public final class Demo implements RunningRole {
         for (String name : BACKENDS) {
             DemoApplication application = DemoApplication.start(name, this::narrate);
             parts.add(application);
-            ObjectNode backend = common(json, loopback);
+            ObjectNode backend = common(loopback);
             backend.put("admin-address", "off");
             backend.putArray("applications")
                     .addObject()
                     .put("name", "hello")
                     .put("listen-port", port)
                     .put("port", application.port());
-            parts.add(Backend.start(load(json, backend, name, Role.BACKEND)));
+            parts.add(Backend.start(load(backend, name, Role.BACKEND)));
         }
         awaitRouted(loadBalancer);
         adminUrl = loadBalancer
@@ -155,8 +155,8 @@ public final class Demo implements RunningRole {
         }
     }
 
-    private ObjectNode common(ObjectMapper json, InetAddress loopback) {
-        ObjectNode config = json.createObjectNode();
+    private ObjectNode common(InetAddress loopback) {
+        ObjectNode config = Json.object();
         config.put("bind-address", loopback.getHostAddress());
         config.put("port", 0);
         config.put("cluster-name", "scrimp-demo");
@@ -168,10 +168,9 @@ public final class Demo implements RunningRole {
     }
 
     /** Writes the configuration to a file and loads it, as a user would. */
-    private LoadedConfig load(ObjectMapper json, ObjectNode config, String name, Role role)
-            throws IOException, ConfigException {
+    private LoadedConfig load(ObjectNode config, String name, Role role) throws IOException, ConfigException {
         Path file = directory.resolve(name + ".json");
-        json.writeValue(file.toFile(), config);
+        Json.writer().writeValue(file.toFile(), config);
         return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }

@@ -23,7 +23,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Gives each route to the first application that asks for it, and closes the routes that must not fall through. */
+/**
+ * Gives each route to the application that comes first in {@link Candidate#ORDER}, and closes the routes that must not
+ * fall through.
+ */
 final class RouteAssignment {
 
     private record Site(int port, String host) {}

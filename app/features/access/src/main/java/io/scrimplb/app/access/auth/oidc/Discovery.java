@@ -1,5 +1,6 @@
 package io.scrimplb.app.access.auth.oidc;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.scrimplb.app.model.application.LoginConfig;
@@ -37,7 +38,7 @@ public record Discovery(
         List<String> scopes,
         boolean postsSecret,
         boolean sendsIssuer) {
-    /** The fields that we use, as the provider sends them. */
+    /** The fields that we use, as the provider sends them. Some providers give the optional ones a wrong type. */
     @Json.EmptyIfMissing
     @JsonNaming(SnakeCaseStrategy.class)
     record Document(
@@ -47,9 +48,9 @@ public record Discovery(
             String jwksUri,
             String userinfoEndpoint,
             String endSessionEndpoint,
-            List<String> scopesSupported,
-            List<String> tokenEndpointAuthMethodsSupported,
-            boolean authorizationResponseIssParameterSupported) {}
+            Optional<JsonNode> scopesSupported,
+            Optional<JsonNode> tokenEndpointAuthMethodsSupported,
+            Optional<JsonNode> authorizationResponseIssParameterSupported) {}
 
     static URI location(URI issuer) {
         return URI.create(withoutSlash(issuer.toString()) + "/.well-known/openid-configuration");
@@ -61,7 +62,7 @@ public record Discovery(
             throw new IOException("the provider reports its issuer as \"" + MessageExcerpt.ofText(issuer)
                     + "\", which differs from the configured issuer; set 'issuer' to that value");
         }
-        List<String> methods = document.tokenEndpointAuthMethodsSupported();
+        List<String> methods = strings(document.tokenEndpointAuthMethodsSupported());
         return new Discovery(
                 issuer,
                 url(document.authorizationEndpoint(), "authorization_endpoint", configured),
@@ -69,9 +70,18 @@ public record Discovery(
                 url(document.jwksUri(), "jwks_uri", configured),
                 optionalUrl(document.userinfoEndpoint(), "userinfo_endpoint", configured),
                 optionalUrl(document.endSessionEndpoint(), "end_session_endpoint", configured),
-                document.scopesSupported(),
+                strings(document.scopesSupported()),
                 methods.contains("client_secret_post") && !methods.contains("client_secret_basic"),
-                document.authorizationResponseIssParameterSupported());
+                document.authorizationResponseIssParameterSupported()
+                        .map(JsonNode::asBoolean)
+                        .orElse(false));
+    }
+
+    private static List<String> strings(Optional<JsonNode> list) {
+        return list.stream()
+                .flatMap(JsonNode::valueStream)
+                .map(JsonNode::asText)
+                .toList();
     }
 
     private static String withoutSlash(String url) {
