@@ -3,7 +3,7 @@
  * event loops read.
  *
  * <p>The proxy does not depend on the cluster, on files or on the admin API, so other programs can embed it through
- * {@link io.scrimplb.proxy.ProxyServer}. The public API is listed in {@code app/docs/how-to/embedding.md}.
+ * {@link io.scrimplb.proxy.ProxyServer}. The public API is listed in {@code app/docs/development/embedding.md}.
  */
 @NullMarked
 package io.scrimplb.proxy;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Holds the page about embedding to its word: the examples work, and the API that it lists is closed. */
 class EmbeddingTest {
-    private static final Path PAGE = Path.of("../app/docs/how-to/embedding.md");
+    private static final Path PAGE = Path.of("../app/docs/development/embedding.md");
     private static final Pattern EXAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
     private static final Pattern PROMISE = Pattern.compile("// GET (\\S+) gives (.*)");
 

@@ -65,12 +65,9 @@ class EverydayTasksIT {
     }
 
     @Test
-    void theWordsAreCountedRightAndWeNeedMoreInThreeTasksAtMost() throws IOException {
-        assertThat(rows())
-                .hasSize(15)
-                .allSatisfy(row ->
-                        assertThat(List.of(row[2], row[4])).containsExactly("" + words(row[1]), "" + words(row[3])));
-        assertThat(rows()).filteredOn(row -> words(row[1]) > words(row[3])).hasSizeLessThanOrEqualTo(3);
+    void weNeedMoreWordsThanOtherProxiesInThreeTasksAtMost() throws IOException {
+        assertThat(rows()).hasSize(15);
+        assertThat(rows()).filteredOn(row -> words(row[1]) > words(row[2])).hasSizeLessThanOrEqualTo(3);
     }
 
     @Test

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** How often the automatic roll-out is wrong, with its default settings. In the full size, it prints the table of {@code versions.md}. */
+/** How often the automatic roll-out is wrong, with its default settings. In the full size, it prints a table of the results. */
 class CanarySimulationTest {
     private static final int SEEDS = TestSize.of(200, 1_000);
     private static final int MAX_SECONDS = 900;

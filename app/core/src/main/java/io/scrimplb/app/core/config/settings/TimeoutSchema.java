@@ -33,7 +33,7 @@ public final class TimeoutSchema {
                     LONG_TIMEOUT,
                     "Idle timeout for WebSocket and TCP connections. It also limits how long an"
                             + " application can pause within a response, and how long a client can [pause a"
-                            + " download](../how-to/applications.md#paused-downloads). For a UDP application, this"
+                            + " download](../how-to/applications.md#timeouts). For a UDP application, this"
                             + " is the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
 

@@ -17,7 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MemoryPlanTest {
     private static final long MB = 1L << 20;
 
-    /** The table in operations.md. */
     @ParameterizedTest
     @CsvSource({
         "104, 24, 8, false, 0",
