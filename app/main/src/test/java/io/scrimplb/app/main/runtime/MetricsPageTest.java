@@ -59,7 +59,7 @@ class MetricsPageTest {
         }
         ClusterMetrics.messages(metrics, () -> new MembershipStats(1, 2, 3, 5, 6));
         for (String module : BuiltModules.names()) {
-            addSamples(Path.of(module, "src/test/java"));
+            addSamples(Path.of("features", module, "src/test/java"));
         }
     }
 
