@@ -76,8 +76,12 @@ record JvmOptionsCommand(CommandContext context) {
             return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
         }
         LoadedConfig config = context.loader().load(flags.request(Optional.of(asked)));
-        LoadBalancerConfig own = config.config().loadBalancer();
-        MemoryPlan plan = MemoryPlan.ofThisMachine(asked, own.limits().memory());
+        return plan(config.config().loadBalancer());
+    }
+
+    static MemoryPlan plan(LoadBalancerConfig own) {
+        MemoryPlan plan =
+                MemoryPlan.ofThisMachine(Role.LOAD_BALANCER, own.limits().memory());
         return own.tls().http3() ? plan.withHttp3() : plan;
     }
 

@@ -1,9 +1,11 @@
 package io.scrimplb.app.main.cli;
 
 import io.scrimplb.app.core.api.AdjustableLogging;
+import io.scrimplb.app.core.cli.RoleRunner;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Function;
 
 /** The entry point of the program. */
 public final class Main {
@@ -40,14 +42,18 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
+        run(args, DefaultRoleRunner::new);
+    }
+
+    /** Runs a command and exits. {@code roles} is given standard output. */
+    static void run(String[] args, Function<PrintWriter, RoleRunner> roles) {
         setDefaults();
         if (interactive()) {
             logForTerminal(args.length > 0 && args[0].equals("lb"));
         }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(
-                new ScrimpProgram(new DefaultRoleRunner(out), System.getenv(), out, err, Main::interactive).run(args));
+        System.exit(new ScrimpProgram(roles.apply(out), System.getenv(), out, err, Main::interactive).run(args));
     }
 
     /** Sets default system properties. Must be called before any library class is loaded. */

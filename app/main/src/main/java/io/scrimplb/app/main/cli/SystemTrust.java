@@ -78,7 +78,8 @@ public final class SystemTrust extends Provider {
             return standard.getTrustManagers();
         }
 
-        private static KeyStore read(Path bundle) throws IOException, GeneralSecurityException {
+        /** Reads the CAs of a PEM file, skipping those that Java cannot parse. */
+        public static KeyStore read(Path bundle) throws IOException, GeneralSecurityException {
             KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
             store.load(null, null);
             CertificateFactory parser = CertificateFactory.getInstance("X.509");
