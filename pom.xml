@@ -42,6 +42,7 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <commons-codec.version>1.23.0</commons-codec.version>
     <awssdk.version>2.57.8</awssdk.version>
+    <graalvm.version>25.0.4</graalvm.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <preact.version>10.28.0</preact.version>
     <htm.version>3.1.1</htm.version>

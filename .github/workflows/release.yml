@@ -37,9 +37,33 @@ jobs:
     needs: settings
     uses: ./.github/workflows/nightly.yml
 
+  # The native executable is a preview. If it fails, the release is published without it.
+  native:
+    needs: [tests, full]
+    continue-on-error: true
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: graalvm/setup-graalvm@v1
+        with:
+          distribution: graalvm-community
+          java-version: "25"
+      - run: app/dist/build-native
+      - uses: actions/upload-artifact@v4
+        with:
+          name: native-${{ matrix.runner }}
+          path: app/target/native/scrimp-*
+          if-no-files-found: error
+
   # After the tests, so that nothing that they download can replace an uploaded file.
   build:
-    needs: [tests, full]
+    needs: [tests, full, native]
     strategy:
       matrix:
         include:
@@ -112,6 +136,11 @@ jobs:
         env:
           SITE_URL: ${{ steps.pages.outputs.base_url }}
           SOURCE_URL: ${{ github.server_url }}/${{ github.repository }}/blob/${{ github.ref_name }}
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: native-*
+          merge-multiple: true
+          path: app/target/native
       - id: release
         run: app/dist/publish release
         env:

@@ -29,6 +29,13 @@
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
     </dependency>
+    <!-- For the native executable. The jar neither contains nor needs it. -->
+    <dependency>
+      <groupId>org.graalvm.sdk</groupId>
+      <artifactId>nativeimage</artifactId>
+      <version>${graalvm.version}</version>
+      <scope>provided</scope>
+    </dependency>
     <dependency>
       <groupId>org.seleniumhq.selenium</groupId>
       <artifactId>selenium-chrome-driver</artifactId>
@@ -88,6 +95,16 @@
                     <exclude>META-INF/MANIFEST.MF</exclude>
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- These would initialize Netty while the native executable is built, before its limits are known. -->
+                  <artifact>io.netty:*</artifact>
+                  <excludes>
+                    <exclude>META-INF/native-image/**/native-image.properties</exclude>
+                    <exclude>META-INF/native-image/**/resource-config.json</exclude>
+                    <exclude>io/netty/util/NetUtilSubstitutions*</exclude>
+                    <exclude>io/netty/util/internal/svm/**</exclude>
                   </excludes>
                 </filter>
                 <filter>
@@ -235,6 +252,42 @@
                   <outputFormat>json</outputFormat>
                   <outputDirectory>${scrimp.output}</outputDirectory>
                   <outputName>scrimp-proxy.cdx</outputName>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Builds app/target/scrimp from the jar, which contains the options and the metadata. Needs GraalVM 25. -->
+      <id>native</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.graalvm.buildtools</groupId>
+            <artifactId>native-maven-plugin</artifactId>
+            <version>0.11.1</version>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>compile-no-fork</goal>
+                </goals>
+                <configuration>
+                  <classpath>
+                    <param>${scrimp.output}/scrimp-proxy.jar</param>
+                  </classpath>
+                  <mainClass>io.scrimplb.app.main.cli.NativeMain</mainClass>
+                  <imageName>scrimp</imageName>
+                  <outputDirectory>${scrimp.output}</outputDirectory>
+                  <metadataRepository>
+                    <enabled>false</enabled>
+                  </metadataRepository>
+                  <buildArgs>
+                    <!-- Cheap virtual servers often hide the newer instructions of their processors. -->
+                    <buildArg>-march=compatibility</buildArg>
+                  </buildArgs>
                 </configuration>
               </execution>
             </executions>

@@ -20,6 +20,7 @@ check_publish() {
   refuses_to_publish v1.10.0 'already exists with other files'
   publishes 1.9.1 false false
   check_published_image latest 1.10.0
+  check_publish_native
   say "each tag gets signed files and an image for both processors; only the highest release becomes the latest"
 }
 
@@ -99,6 +100,22 @@ check_publish_refusals() {
   refuses_to_publish v1.0.0 'aarch64.tar.gz is missing'
   same "published files after the refusals" "" "$(find "$forge"/{releases,registry} -mindepth 1)"
   say "with a wrong tag, key or address, or with a missing file, nothing is published"
+}
+
+check_publish_native() {
+  local version native=$forge/app/target/native
+  for version in 1.11.0 1.12.0; do
+    stage_release "$version-native"
+    install -D -t "$native" "$forge"/app/target/release/*-image-*.tar
+    touch "$native/scrimp-$version"-native-{x86_64,aarch64}.gz
+  done
+  rm "$native/scrimp-1.12.0-native-aarch64.gz"
+  publishes 1.11.0 true false
+  has "the checksums" scrimp-1.11.0-native-x86_64.gz "$(cat "$forge/releases/v1.11.0/SHA256SUMS")"
+  publishes 1.12.0 true false
+  same "native files when one is missing" "" "$(find "$forge/releases/v1.12.0" -name '*-native-*')"
+  check_published_image latest-native 1.11.0-native
+  say "the native executables and their image are published only if all were built"
 }
 
 # publishes VERSION LATEST PRERELEASE

@@ -47,6 +47,9 @@ final class Rig implements AfterEachCallback {
     /** Without this the processes of a build that was started with nohup, or with & in a script, ignore HUP or INT. */
     private static final List<String> DEFAULT_SIGNALS = whereItRuns("env", "--default-signal=HUP,INT");
 
+    /** The absolute path of an executable to test instead of the jar. It gets the JVM options in {@code JAVA_OPTS}. */
+    private static final @Nullable String EXECUTABLE = System.getProperty("scrimp.executable");
+
     private final Deque<AutoCloseable> started = new ArrayDeque<>();
     private final List<Scrimp> processes = new ArrayList<>();
     private @Nullable Path state;
@@ -112,12 +115,17 @@ final class Rig implements AfterEachCallback {
 
         Scrimp start() throws IOException {
             List<String> command = new ArrayList<>(prefix);
-            command.add(java.toString());
-            command.addAll(jvm);
-            if (jvm.containsAll(SMALL_JVM) && java.equals(thisJava())) {
-                command.addAll(ClassArchive.OPTIONS);
+            if (EXECUTABLE != null) {
+                command.add(EXECUTABLE);
+                environment.put("JAVA_OPTS", String.join(" ", jvm));
+            } else {
+                command.add(java.toString());
+                command.addAll(jvm);
+                if (jvm.containsAll(SMALL_JVM) && java.equals(thisJava())) {
+                    command.addAll(ClassArchive.OPTIONS);
+                }
+                command.addAll(List.of("-jar", jar().toString()));
             }
-            command.addAll(List.of("-jar", jar().toString()));
             command.addAll(arguments);
             return launch(String.join(" ", arguments), command, directory, environment);
         }

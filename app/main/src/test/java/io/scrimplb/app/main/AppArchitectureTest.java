@@ -70,7 +70,8 @@ final class AppArchitectureTest {
             "main.demo",
             "main.warmup",
             "main.runtime",
-            "main.cli");
+            "main.cli",
+            "main.nativeimage");
 
     @Test
     void everyRequestGoesThroughTheBoundedClient() {
@@ -158,7 +159,8 @@ final class AppArchitectureTest {
                 "files.php",
                 "files.server",
                 "routing.local",
-                "agent.containers.engine");
+                "agent.containers.engine",
+                "main.nativeimage");
         PACKAGES.checkUsers("org.xbill..", "fleet.dns", "core.dnsprovider");
         PACKAGES.checkUsers("org.jgroups..");
     }

@@ -93,20 +93,25 @@ class LauncherTest {
     @ValueSource(strings = {"lb -c 'my file'", "backend --app a=1 --config='my file'", "-config-file 'my file'"})
     void commandsInTheImageUseTheFileOfTheRunningProcess(String arguments) throws Exception {
         write(
-                "drop-root",
-                Files.readString(Path.of("dist", "docker", "drop-root"))
+                "entry",
+                Files.readString(Path.of("dist", "docker", "entry"))
                         .replace("/proc/", "proc/")
                         .replace("/var/run/", "run/")
-                        .replace("/usr/bin/scrimp", "./print"));
+                        .replace("exec /usr/bin/scrimp", "exec ./print"));
         write("print", "#!/bin/sh\necho \"${SCRIMP_CONFIG:-none}\"\n");
         write("my file", "");
+        write("proc/uptime", "100 100\n");
+        write("proc/1/stat", "1\n");
         write("proc/1/cmdline", "sh\0-c\0print\0");
         write("proc/2/cmdline", "java\0-jar\0/scrimp-proxy.jar\0validate\0-c\0print\0");
         shell("mkdir proc/7; printf '%s\\0' java -jar /scrimp-proxy.jar " + arguments + " >proc/7/cmdline");
 
-        assertThat(shell("sh drop-root healthcheck")).isEqualTo("my file\n");
-        assertThat(shell("SCRIMP_CONFIG=other sh drop-root status")).isEqualTo("other\n");
-        assertThat(shell("sh drop-root backend")).isEqualTo("none\n");
+        assertThat(shell("sh entry healthcheck")).isEqualTo("my file\n");
+        assertThat(shell("SCRIMP_CONFIG=other sh entry status")).isEqualTo("other\n");
+        assertThat(shell("sh entry backend")).isEqualTo("none\n");
+
+        shell("printf '%s\\0' /usr/bin/scrimp " + arguments + " >proc/7/cmdline");
+        assertThat(shell("sh entry status")).as("with the native executable").isEqualTo("my file\n");
     }
 
     private void write(String name, String text) throws IOException {
