@@ -12,6 +12,7 @@ check_package() {
 
   check_installation
   check_manuals
+  check_occupied_ports
   check_start
   check_closed_start
   check_admin_address
@@ -31,6 +32,7 @@ check_package() {
 property() { on server systemctl show --value --property "$2" "$1"; }
 get() { in_network internet curl --silent --show-error --fail --noproxy '*' --max-time "$patience" "$@"; }
 config() { echo "$work/server/root/etc/scrimplb/$1"; }
+settings() { on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d'; }
 
 check_installation() {
   quietly on server apt-get install -y "/home/admin/${deb##*/}"
@@ -80,6 +82,27 @@ completions() {
     COMP_WORDS=(scrimp "$@") COMP_CWORD=$# COMP_LINE="scrimp $*"
     "$(complete -p scrimp | sed "s/.*-F \([^ ]*\).*/\1/")"
     printf "%s\n" "${COMPREPLY[@]}"' - "$@" | sort | xargs
+}
+
+check_occupied_ports() {
+  local before owner flags output
+  before=$(settings)
+  quietly on server systemd-run --unit old-proxy python3 -c \
+    'import signal, socket; held = [socket.create_server(("", port)) for port in (80, 443)]; signal.pause()'
+  await "the ports of the other program" prints "80 443" open_ports
+  owner="python3 (process $(property old-proxy MainPID))"
+  # With flags it starts the service, and without them it runs in the foreground.
+  for flags in "--app blog=8081,blog.example.com --acme me@example.com" ""; do
+    # shellcheck disable=SC2086
+    ! output=$(as_admin server sudo scrimp lb $flags 2>&1) || fail "'scrimp lb $flags' succeeds without its ports: $output"
+    has "sudo scrimp lb $flags" "Port 80 is in use by $owner" "$output"
+    has "sudo scrimp lb $flags" "Port 443 is in use by $owner" "$output"
+    has "sudo scrimp lb $flags" "stop that program, or set port-fallback" "$output"
+  done
+  same "the unit without its ports" "inactive disabled" "$(property scrimplb ActiveState) $(property scrimplb UnitFileState)"
+  same "the settings after these commands" "$before" "$(settings)"
+  quietly on server systemctl stop old-proxy
+  say "if another program has ports 80 and 443, 'sudo scrimp lb' fails, names it and saves no setting"
 }
 
 check_start() {
@@ -169,6 +192,7 @@ check_reload() {
   on server mv /var/log/scrimplb/access.log{,.1}
   on server systemctl kill --kill-whom=main --signal=HUP scrimplb
   await "lines in the rotated access log" on server test -s /var/log/scrimplb/access.log
+  ! journal_has server scrimplb "in use by java" || fail "the load balancer takes itself for another program"
   end_load "a reload that fails and one that succeeds"
 }
 
@@ -264,13 +288,12 @@ check_flags() {
 
 check_failed_start() {
   local before
-  before=$(on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d')
+  before=$(settings)
   start_load internet "$site/"
   # The application has this port, so the load balancer cannot open it.
   ! as_admin server sudo scrimp lb --docker --app clash=8081/tcp@8081 >/dev/null 2>&1 || fail "a port is used twice"
   end_load "a command that fails"
-  same "the files after this command" "$before" \
-    "$(on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d')"
+  same "the files after this command" "$before" "$(settings)"
 }
 
 # as_service COMMAND...: with the user and the file system of the load balancer.
