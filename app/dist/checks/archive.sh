@@ -6,11 +6,10 @@ check_archive() {
   make_machine bare
   cp "$release"/scrimp-*-linux-*.tar.gz "$root/home/admin/"
   connect_to_internet bare "$public"
-  # The archive's Java trusts only the public authorities, and the load needs a port without TLS.
+  # The load needs a port without TLS.
   mkdir "$root/etc/systemd/system/scrimplb.service.d"
   cat >"$root/etc/systemd/system/scrimplb.service.d/archive.conf" <<END
 [Service]
-Environment=SCRIMP_ACME_CA=/usr/local/share/ca-certificates/providers.crt
 Environment=SCRIMP_PLAIN_PORTS=8600
 END
   rent bare

@@ -8,6 +8,7 @@ import java.net.http.HttpHeaders;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -56,7 +57,7 @@ public final class BoundedHttpClient {
 
     /** Creates a client for remote servers. It uses the JVM's HTTP proxy if one is set. */
     public static BoundedHttpClient remote(Duration connectTimeout, Duration timeout) {
-        return new BoundedHttpClient(builder(connectTimeout).build(), timeout);
+        return remote(connectTimeout, timeout, defaultTrust());
     }
 
     /** Creates a client for remote servers that trusts the CAs in the given TLS context. */
@@ -68,6 +69,20 @@ public final class BoundedHttpClient {
     public static BoundedHttpClient direct(Duration timeout) {
         return new BoundedHttpClient(
                 builder(timeout).proxy(HttpClient.Builder.NO_PROXY).build(), timeout);
+    }
+
+    /**
+     * Returns a TLS context that trusts the default CAs of this process. Unlike {@link SSLContext#getDefault}, it lets
+     * the installed trust manager choose them, which may be those of the operating system.
+     */
+    public static SSLContext defaultTrust() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, null, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime has no TLS", e);
+        }
     }
 
     private static HttpClient.Builder builder(Duration connectTimeout) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IpLiteral;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -230,10 +231,8 @@ final class AcmeClient {
             HttpClient.Builder builder = HttpClient.newBuilder()
                     .followRedirects(HttpClient.Redirect.NORMAL)
                     .connectTimeout(network.getTimeout())
-                    .proxy(network.getProxySelector());
-            if (trust != null) {
-                builder.sslContext(trust);
-            }
+                    .proxy(network.getProxySelector())
+                    .sslContext(trust == null ? BoundedHttpClient.defaultTrust() : trust);
             return new Acme4jHttpClient(builder.build(), LONGEST);
         }
     }

@@ -22,7 +22,6 @@ import java.util.Base64;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -50,7 +49,7 @@ final class ProviderClient {
                     CONNECT_TIMEOUT,
                     BoundedHttpClient.REQUEST_TIMEOUT,
                     config.ca().isEmpty()
-                            ? SSLContext.getDefault()
+                            ? BoundedHttpClient.defaultTrust()
                             : JdkCrypto.trusting(
                                     CertificateChains.authorities(config.ca().get())));
         } catch (GeneralSecurityException | PemException e) {
