@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param header the PROXY header to send first, or null
  * @param local the Unix socket or directory that serves the endpoint, or null. Looking this up by address is unsafe,
  *     because another application could announce the same address
- * @param client the {@linkplain ClientAddresses#clientKey client} that the connection is opened for, or 0 if it is
+ * @param client the key of the client that the connection is opened for, or 0 if it is
  *     shared or serves the proxy itself
  */
 @SuppressWarnings("ArrayRecordComponent") // Never compared.
