@@ -4,6 +4,7 @@ endpoints, connections to the origin kept, X-Forwarded headers set, timeouts on,
 import json
 import os
 import subprocess
+import sys
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
@@ -349,4 +350,6 @@ def packaged_options(java: str, jar: Path, role: str, configuration: Path, archi
         result = subprocess.run(command, capture_output=True, text=True, timeout=300, env=variables, check=False)
     if result.returncode:
         raise Failure(f"jvm-options of {jar} failed: {result.stderr.strip()}")
+    if archives and not any(archives.glob("*.jsa")):
+        print(f"bench: {jar} has no class data archive, so its start and memory will look too costly", file=sys.stderr)
     return result.stdout.split()
