@@ -6,17 +6,11 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
-import io.netty.util.NetUtil;
-import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.Json;
-import io.scrimplb.membership.Role;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * Converts control messages to and from JSON. Unknown message types are rejected. Unknown fields are ignored, so that
@@ -36,9 +30,7 @@ final class ControlCodec {
     private static final int FIELD_NAME_CHARS = 64;
     private static final int NUMBER_CHARS = 24;
     private static final int DETAIL_CHARS = 300;
-    private static final int NAME_CHARS = 256;
-    private static final int MAX_PORT = 65_535;
-    private static final Pattern ID = Pattern.compile("[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}");
+    private static final int REASON_CHARS = 256;
 
     private static final ObjectReader JSON = Json.reader(StreamReadConstraints.builder()
             .maxDocumentLength(MAX_BYTES)
@@ -102,7 +94,7 @@ final class ControlCodec {
     private record Refusal(
             String reason, @JsonInclude(NON_DEFAULT) String detail) {
         Refusal {
-            if (reason.length() > NAME_CHARS) {
+            if (reason.length() > REASON_CHARS) {
                 throw new IllegalArgumentException("the reason is too long");
             }
         }
@@ -136,37 +128,6 @@ final class ControlCodec {
             }
             return new ControlMessage.Hello(
                     new ProtocolVersions(versions.get(0), versions.get(1), stream), cluster, member);
-        }
-    }
-
-    record MemberJson(String id, String role, String name, String address, int port) {
-        static MemberJson of(ControlMessage.Self self) {
-            return new MemberJson(
-                    self.id().toString(),
-                    self.role() == Role.LOAD_BALANCER ? "lb" : "backend",
-                    self.name(),
-                    self.address().getAddress().getHostAddress(),
-                    self.address().getPort());
-        }
-
-        ControlMessage.Self toSelf() {
-            // Accept only IP addresses, so that a peer cannot trigger a DNS lookup by sending a host name.
-            byte[] ip = NetUtil.createByteArrayFromIpAddressString(address);
-            if (!ID.matcher(id).matches()
-                    || name.length() > NAME_CHARS
-                    || address.length() > NAME_CHARS
-                    || ip == null
-                    || port < 1
-                    || port > MAX_PORT) {
-                throw new IllegalArgumentException("malformed member");
-            }
-            Role known = switch (role) {
-                case "lb" -> Role.LOAD_BALANCER;
-                case "backend" -> Role.BACKEND;
-                default -> throw new IllegalArgumentException("unknown role");
-            };
-            return new ControlMessage.Self(
-                    UUID.fromString(id), known, name, new InetSocketAddress(IpLiteral.fromBytes(ip), port));
         }
     }
 }
