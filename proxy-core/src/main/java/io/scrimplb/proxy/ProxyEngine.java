@@ -330,7 +330,7 @@ public final class ProxyEngine implements ProxyServer {
 
     /**
      * Names the peers that relay clients without naming them. Their clients get the address 0.0.0.0, so that they do not
-     * inherit the trust in a private address.
+     * inherit the trust in a private address. TCP connections are exempt if the peer is a trusted proxy by its exact address.
      *
      * @param relays runs on event loops
      */
@@ -539,12 +539,27 @@ public final class ProxyEngine implements ProxyServer {
         return await(System.nanoTime() + limit.toNanos(), () -> context.active(ProxyContext.Activity.REQUEST) == 0);
     }
 
-    /** Like {@link #drain(Duration, boolean)} with {@code closeIdleNow}, but does not wait for WebSockets, event streams and TCP sessions. */
-    public boolean drainRequests(Duration limit) {
-        return drain(limit, true, () -> {
-            int streams = context.active(ProxyContext.Activity.STREAM);
-            return context.active() <= streams && clients.open() <= streams;
-        });
+    /**
+     * Closes the ports and the idle connections, and waits for the last requests, but not for WebSockets, event streams and TCP sessions.
+     *
+     * @param grace the time for any request, and for sending the end of a response
+     * @param limit the time for requests that are not safe to repeat
+     * @return false if such a request is still in flight
+     */
+    public boolean drainRequests(Duration grace, Duration limit) {
+        long deadline = System.nanoTime() + limit.toNanos();
+        BooleanSupplier onlyRepeatable = () -> context.active(ProxyContext.Activity.LATE_UNREPEATABLE) == 0;
+        if (!drain(grace, true, this::hasOnlyStreams)
+                && !onlyRepeatable.getAsBoolean()
+                && await(deadline, onlyRepeatable)) {
+            await(System.nanoTime() + grace.toNanos(), this::hasOnlyStreams);
+        }
+        return onlyRepeatable.getAsBoolean();
+    }
+
+    private boolean hasOnlyStreams() {
+        int streams = context.active(ProxyContext.Activity.STREAM);
+        return context.active() <= streams && clients.open() <= streams;
     }
 
     private boolean drain(Duration limit, boolean closeIdleNow, BooleanSupplier done) {

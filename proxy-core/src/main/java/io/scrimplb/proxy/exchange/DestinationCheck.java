@@ -111,8 +111,14 @@ final class DestinationCheck {
         ConditionResults results = new ConditionResults(request);
         add(protectionOf(path, results));
         List<String> substitutes = route.upstream().substitutes();
+        String file = path.decoded();
+        if (route.upstream().hasUnknownSubstitutes() || !substitutes.isEmpty()) {
+            for (LocalContent.Encoding encoding : LocalContent.ENCODINGS) {
+                file = addProtectionWithout(encoding.suffix(), file, results);
+            }
+        }
         if (route.upstream().hasUnknownSubstitutes() || substitutes.contains(LocalContent.PAGE_SUFFIX)) {
-            addProtectionOfShortName(path.decoded(), results);
+            addProtectionWithout(LocalContent.PAGE_SUFFIX, file, results);
         }
         if (route.upstream().hasUnknownSubstitutes()) {
             // The proxy cannot predict which path this endpoint will actually serve. If the host has any protected
@@ -135,18 +141,23 @@ final class DestinationCheck {
     }
 
     /**
-     * Applies the rules for {@code /note} to {@code /note.html}, which is the same page. Rules that also cover a
-     * neighbouring name are skipped, so that an exception for {@code /login.html} still holds on a protected site.
+     * Applies the rules for {@code /note} to {@code /note.html}, or those for a file to its precompressed copy. Rules that also
+     * cover a neighbouring name are skipped, so that an exception for {@code /login.html} still holds on a protected site.
+     *
+     * @return the path without the suffix
      */
-    private void addProtectionOfShortName(String path, ConditionResults results) {
-        if (path.endsWith(LocalContent.PAGE_SUFFIX)) {
-            String name = RequestPath.encode(path.substring(0, path.length() - LocalContent.PAGE_SUFFIX.length()));
-            List<RequestFilter> protection = protectionOf(RequestPath.of(name), results);
-            if (!protection.isEmpty()) {
-                protection.removeAll(protectionOf(RequestPath.of(name + "-"), results));
-                add(protection);
-            }
+    private String addProtectionWithout(String suffix, String path, ConditionResults results) {
+        if (!path.endsWith(suffix)) {
+            return path;
         }
+        String shorter = path.substring(0, path.length() - suffix.length());
+        String name = RequestPath.encode(shorter);
+        List<RequestFilter> protection = protectionOf(RequestPath.of(name), results);
+        if (!protection.isEmpty()) {
+            protection.removeAll(protectionOf(RequestPath.of(name + "-"), results));
+            add(protection);
+        }
+        return shorter;
     }
 
     private boolean hostHasProtection(RequestHead head) {

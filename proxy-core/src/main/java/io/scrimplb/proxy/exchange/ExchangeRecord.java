@@ -90,7 +90,7 @@ public final class ExchangeRecord {
                 ? ForwardedClient.of(head, trusted, peer)
                 : ForwardedClient.namedByLoadBalancer(head, peer);
         forwarded = !address.equals(peer);
-        activity = resources.context().newRequests();
+        activity = resources.context().newRequest(head);
         resources.context().begun(resources.loop().index(), activity);
     }
 

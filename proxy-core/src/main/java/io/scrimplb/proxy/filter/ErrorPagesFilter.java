@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  *
  * @param pages the error pages. If several match a status, the page with the narrowest status range is used
- * @param replacesOwn whether the pages also replace the application's own error responses, except those in JSON
+ * @param replacesOwn whether the pages also replace the application's own error responses, if the request's {@code Accept} header names {@code text/html}
  */
 public record ErrorPagesFilter(List<Page> pages, boolean replacesOwn) implements ResponseFilter {
 
@@ -56,15 +56,14 @@ public record ErrorPagesFilter(List<Page> pages, boolean replacesOwn) implements
         ParsedRequest parsed = ParsedRequest.of(request);
         parsed.useErrorPages(this);
         if (!parsed.head().prefersJson()) {
-            request.addStage(this::replaceError);
+            boolean includingOwn = replacesOwn && parsed.head().asksForHtml();
+            request.addStage(response -> replaceError(response, includingOwn));
         }
     }
 
-    private void replaceError(ResponseStage.Response response) {
+    private void replaceError(ResponseStage.Response response, boolean includingOwn) {
         boolean bare = response.header("Server").orElse("").equals(FILE_SERVER);
-        boolean own = replacesOwn
-                && response.cause().isEmpty()
-                && !response.header("Content-Type").orElse("").contains("json");
+        boolean own = includingOwn && response.cause().isEmpty();
         byte[] page = bare || own ? pageOf(response.status()) : null;
         if (page == null) {
             return;

@@ -486,6 +486,12 @@ public final class RequestHead {
         return methodEnd == method.length() && startsWith(0, method);
     }
 
+    /** Whether the {@code Accept} header names HTML, as it does when a browser loads a page. */
+    public boolean asksForHtml() {
+        return acceptLine >= 0
+                && Ascii.contains(bytes, lines.valueStart[acceptLine], lines.valueEnd[acceptLine], "text/html");
+    }
+
     /** Whether the client wants errors as JSON. */
     public boolean prefersJson() {
         if (acceptLine < 0) {

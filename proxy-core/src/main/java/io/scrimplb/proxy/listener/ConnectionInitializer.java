@@ -5,6 +5,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelPipeline;
 import io.scrimplb.proxy.h1.H1ClientConnection;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tcp.TcpSession;
@@ -45,7 +46,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             return;
         }
         if (!listener.forParents()) {
-            hideRelay(channel);
+            hideRelay(channel, snapshot.trust());
         }
         if (listener.forParents()) {
             BannedConnections.markParent(channel);
@@ -97,8 +98,10 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         }
     }
 
-    private void hideRelay(Channel channel) {
-        if (channel.remoteAddress() instanceof InetSocketAddress peer) {
+    /** A relay keeps its address only if the operator trusts exactly that address, and not just a network around it. */
+    private void hideRelay(Channel channel, ProxyTrust trust) {
+        if (channel.remoteAddress() instanceof InetSocketAddress peer
+                && !trust.singleAddresses().contains(peer.getAddress())) {
             InetSocketAddress client = resources.context().clientAt(peer);
             if (!client.equals(peer)) {
                 ClientAddresses.store(

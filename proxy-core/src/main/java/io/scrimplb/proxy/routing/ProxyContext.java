@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -18,8 +19,10 @@ public final class ProxyContext {
     /** The kinds of work in progress, which a shutdown treats differently. */
     public enum Activity {
         REQUEST,
-        /** A request that began after {@link #markShutdown}. */
-        LATE_REQUEST,
+        /** A request that began after {@link #markShutdown}, and that its client can safely repeat. */
+        LATE_REPEATABLE,
+        /** Any other request that began after {@link #markShutdown}. */
+        LATE_UNREPEATABLE,
         /** A WebSocket, event stream or TCP session, which may never end. */
         STREAM
     }
@@ -35,7 +38,7 @@ public final class ProxyContext {
     private final EndpointTrials trials = new EndpointTrials();
     private volatile NetworkSet parents = NetworkSet.NONE;
     private volatile Predicate<InetAddress> relays = address -> false;
-    private volatile Activity newRequests = Activity.REQUEST;
+    private volatile boolean shuttingDown;
     private volatile boolean draining;
     private volatile long routesExpireNanos = System.nanoTime() + Long.MAX_VALUE / 2;
     private final long firstRequestNanos;
@@ -96,7 +99,10 @@ public final class ProxyContext {
 
     /** Number of exchanges and TCP sessions in progress. */
     public int active() {
-        return active(Activity.REQUEST) + active(Activity.LATE_REQUEST) + active(Activity.STREAM);
+        return active(Activity.REQUEST)
+                + active(Activity.LATE_REPEATABLE)
+                + active(Activity.LATE_UNREPEATABLE)
+                + active(Activity.STREAM);
     }
 
     public int active(Activity kind) {
@@ -104,13 +110,16 @@ public final class ProxyContext {
     }
 
     /** Returns the kind of a request that begins now. */
-    public Activity newRequests() {
-        return newRequests;
+    public Activity newRequest(RequestHead head) {
+        if (!shuttingDown) {
+            return Activity.REQUEST;
+        }
+        return head.idempotent() ? Activity.LATE_REPEATABLE : Activity.LATE_UNREPEATABLE;
     }
 
     /** Counts further requests separately from those in flight. They are served as before. */
     public void markShutdown() {
-        newRequests = Activity.LATE_REQUEST;
+        shuttingDown = true;
     }
 
     /** @param next tests, on an event loop, whether a peer relays clients without naming them */

@@ -36,6 +36,10 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
      */
     public static final String PAGE_SUFFIX = ".html";
 
+    /** The encodings of precompressed copies. If a client gives several the same weight, the earliest is used. */
+    public static final List<Encoding> ENCODINGS =
+            List.of(new Encoding("br", ".br"), new Encoding("zstd", ".zst"), new Encoding("gzip", ".gz"));
+
     public static final String QUERY = "?";
     public static final String NO_SUBSTITUTE = "none";
 
@@ -57,6 +61,9 @@ public record LocalContent(String id, List<String> substitutes, Optional<Rewrite
      *     paths
      */
     public record Replacement(String from, String to, boolean ofAllPaths) {}
+
+    /** A content coding, and the suffix of the files that have it. */
+    public record Encoding(String name, String suffix) {}
 
     public LocalContent {
         substitutes = List.copyOf(substitutes);

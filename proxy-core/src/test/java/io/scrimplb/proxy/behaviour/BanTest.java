@@ -68,7 +68,7 @@ class BanTest {
     }
 
     @Test
-    void aRelayIsNeitherBannedNorAllowedNorTrustedByItsAddress() throws Exception {
+    void aRelayIsNeitherBannedNorAllowedNorTrustedByItsNetwork() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         proxy.server().setRelays(InetAddress::isLoopbackAddress);
         ban(LOOPBACK);
@@ -76,13 +76,24 @@ class BanTest {
 
         proxy.swap(SpecBuilder.webTo(endpoint.address())
                 .filters(new AllowSpec(List.of(LOOPBACK, BANNED)))
-                .trusted(LOOPBACK));
+                .trusted("127.0.0.0/8"));
         assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(403);
         assertThat(proxy.client().get("a.test", "/", FOR_BANNED).status()).isEqualTo(403);
 
         proxy.swap(SpecBuilder.webTo(endpoint.address())
                 .filters(new AllowSpec(List.of(BANNED)))
                 .trusted("0.0.0.0"));
+        assertThat(proxy.client().get("a.test", "/", FOR_BANNED).status()).isEqualTo(200);
+    }
+
+    @Test
+    void aRelayIsTrustedByItsExactAddress() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(new AllowSpec(List.of(BANNED)))
+                .trusted("127.0.0.0/8")
+                .trusted(LOOPBACK + "/32"));
+        proxy.server().setRelays(InetAddress::isLoopbackAddress);
+
         assertThat(proxy.client().get("a.test", "/", FOR_BANNED).status()).isEqualTo(200);
     }
 

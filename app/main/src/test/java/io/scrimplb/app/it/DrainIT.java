@@ -3,12 +3,16 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,6 +71,8 @@ class DrainIT {
 
     private final CountDownLatch asked = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);
+    private final CountDownLatch posted = new CountDownLatch(1);
+    private final CountDownLatch processed = new CountDownLatch(1);
     private int port;
     private Path accessLog;
     private Site.Balancer balancer;
@@ -74,6 +80,7 @@ class DrainIT {
     @BeforeEach
     void start() throws Exception {
         rig.closing(released::countDown);
+        rig.closing(processed::countDown);
         TestEndpoint origin = rig.closing(TestEndpoint.of((request, in, out) -> {
             if (request.target().equals("/events")) {
                 out.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
@@ -81,6 +88,10 @@ class DrainIT {
                 out.flush();
                 in.readAllBytes();
                 return;
+            }
+            if (request.target().equals("/order")) {
+                posted.countDown();
+                processed.await();
             }
             if (request.target().equals("/slow")) {
                 asked.countDown();
@@ -139,6 +150,35 @@ class DrainIT {
         }
         // The last response is in the log, too.
         assertThat(Files.readString(accessLog)).contains("\"/slow\"");
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void aPostThatBeginsAfterTermMayUseTheRestOfTheDrainTime() throws Exception {
+        try (HttpClientConnection slow = new HttpClientConnection(port);
+                Socket late = new Socket(InetAddress.getLoopbackAddress(), port);
+                HttpClientConnection events = new HttpClientConnection(port)) {
+            slow.send("web.test", "/slow");
+            assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            balancer.process().term();
+            Waiting.until(
+                    "draining", () -> balancer.admin().get("/readyz").body().contains("draining"));
+            events.send("web.test", "/events");
+            late.getOutputStream()
+                    .write("POST /order HTTP/1.1\r\nHost: web.test\r\nContent-Length: 0\r\n\r\n"
+                            .getBytes(StandardCharsets.US_ASCII));
+            assertThat(posted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            released.countDown();
+
+            late.setSoTimeout(4_000);
+            assertThatThrownBy(late.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
+            processed.countDown();
+
+            late.setSoTimeout(PATIENCE_MILLIS);
+            assertThat(HttpClientConnection.receive(late.getInputStream()).body())
+                    .isEqualTo("done");
+            assertThat(balancer.process().awaitExit()).isZero();
+        }
     }
 
     @Test

@@ -144,4 +144,33 @@ class HostSystemIT {
 
         Waiting.routed(port, "localhost", "blog");
     }
+
+    @Test
+    void aBackendUsesItsStateDirectoryAndCommandsFindItThere() throws Exception {
+        Path state = directory.resolve("own");
+        Path file = Files.writeString(
+                directory.resolve("backend.yaml"),
+                "{bind-address: 127.0.0.1, port: 0, admin-address: '127.0.0.1:0', cluster-secret: q7Vd0mXk3LrT9wZb5NcY2hFs8JpA4uEg, state-dir: "
+                        + state + "}");
+        rig.scrimp("backend", "-c", file.toString(), "--join", "127.0.0.1:" + port, "--app", "blog=" + tlsPort)
+                .start();
+
+        Waiting.until("it has state", () -> Files.exists(state));
+        Waiting.until(
+                "it is found",
+                () -> rig.scrimp("reload", "-c", file.toString()).start().awaitExit() == 0);
+    }
+
+    @Test
+    void adviceFitsAContainerThatWasStartedWithoutCompose() throws Exception {
+        Scrimp command = rig.scrimp("add", "blog=3000", "--admin-address", "127.0.0.1:" + adminPort)
+                .property("scrimp.installation", "image")
+                .under(List.of("env", "SCRIMPLB_CONTAINER=edge"))
+                .start();
+
+        assertThat(command.awaitExit()).isNotZero();
+        assertThat(String.join(" ", command.stderr()))
+                .contains("docker exec edge scrimp")
+                .doesNotContain("compose");
+    }
 }

@@ -44,7 +44,8 @@ public final class CredentialResources {
 
     /** In the host's network, the new member has the machine's name and address, and reaches all its containers. */
     private static final String DOCKER_RUN = "docker run -d --name scrimp --restart unless-stopped --stop-timeout 40"
-            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data scrimp-lb ";
+            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data" + " -e "
+            + Installation.CONTAINER_VARIABLE + "=scrimp scrimp-lb ";
 
     private static final int WAIT_SECONDS = 10;
     private static final String DEFAULT_TTL = "1h";

@@ -97,7 +97,11 @@ public final class ProcessSearch {
     /** Returns the state directories that a local process with the given role might use. */
     public static List<Path> directories(LoadedConfig loaded, Role role) {
         boolean balancer = role == Role.LOAD_BALANCER;
-        Path own = balancer ? loaded.config().loadBalancer().tls().statePath() : StateDirectory.usual();
+        Path configured = loaded.config().loadBalancer().tls().statePath();
+        // In a file that both roles share, state-dir may stand in the load balancer's section.
+        boolean onlyOfBalancer = Files.exists(configured.resolve(SavedStates.DIRECTORY))
+                && !Files.exists(configured.resolve(SavedStates.BACKEND_DIRECTORY));
+        Path own = !balancer && onlyOfBalancer ? StateDirectory.usual() : configured;
         boolean chosen = System.getenv().containsKey(StateDirectory.VARIABLE) || !own.equals(StateDirectory.usual());
         Path packaged = balancer ? PACKAGE_LOAD_BALANCER : PACKAGE_BACKEND;
         return chosen || own.equals(packaged) || !Files.exists(packaged) ? List.of(own) : List.of(own, packaged);

@@ -60,11 +60,8 @@ public final class ClusterBootstrap {
         if (config.cluster().secured() && config.cluster().invitation().isEmpty()) {
             return loaded;
         }
-        StateDirectory directory = SavedCredential.directory(
-                role == Role.BACKEND
-                        ? StateDirectory.usual()
-                        : config.loadBalancer().tls().statePath(),
-                role);
+        StateDirectory directory =
+                SavedCredential.directory(config.loadBalancer().tls().statePath(), role);
         List<SavedCredential> saved = SavedCredential.readAll(directory);
         Invitation invitation = config.cluster().invitation().orElse(null);
         if (invitation != null) {

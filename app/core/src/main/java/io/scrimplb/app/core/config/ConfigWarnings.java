@@ -44,7 +44,7 @@ public final class ConfigWarnings {
     private ConfigWarnings() {}
 
     /** Returns the one-line warnings for a valid configuration. */
-    public static List<String> of(Values root, ConfigSchema schema, List<LoginConfig> logins) {
+    public static List<String> of(Values root, ConfigSchema schema, Optional<Role> role, List<LoginConfig> logins) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token"));
         for (Place place : Place.values()) {
@@ -56,6 +56,9 @@ public final class ConfigWarnings {
             found.unused(root, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
         found.checkUnused(root);
+        if (role.equals(Optional.of(Role.BACKEND))) {
+            found.checkUnusedOnBackend(root, schema);
+        }
         found.applications.checkListFiles(root);
         for (Values backend : root.need(LoadBalancerSchema.STATIC_BACKENDS)) {
             found.applications.checkListFiles(backend);
@@ -127,6 +130,14 @@ public final class ConfigWarnings {
                     + " according to this machine's clock; unless that clock is wrong, create a new token with"
                     + " 'scrimp token create' on a load balancer");
         }
+    }
+
+    /** The reverse needs no warning, because a load balancer uses all the keys of a backend. */
+    private void checkUnusedOnBackend(Values root, ConfigSchema schema) {
+        schema.keys(Role.LOAD_BALANCER).stream()
+                .filter(key -> root.has(key) && !OriginalSections.PER_ROLE.contains(key.name()))
+                .forEach(key ->
+                        warnings.add(key.name() + " has no effect on a backend; it is a setting of the load balancer"));
     }
 
     private void checkUnused(Values loadBalancer) {

@@ -43,7 +43,7 @@ public final class TlsSchema {
     static final Key<Path> STATE_DIR = Key.of(
             "state-dir",
             ScalarTypes.FILE,
-            "Directory for automatic certificates, the ACME account and the last known backends. Each load"
+            "Directory for the state of a load balancer or backend, such as its credential and certificates. Each load"
                     + " balancer needs its own. Default: systemd's $STATE_DIRECTORY, otherwise /var/lib/scrimplb,"
                     + " otherwise ~/.local/state/scrimplb. Changing it requires a restart.");
     private static final ScalarType<TlsConfig.Redirect> REDIRECT_PORT = new ScalarType<>(

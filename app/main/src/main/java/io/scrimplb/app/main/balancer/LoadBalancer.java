@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 public final class LoadBalancer implements RunningRole {
     private static final Logger log = LoggerFactory.getLogger(LoadBalancer.class);
 
-    /** How long a lone load balancer lets requests finish after it has closed its ports. New clients are refused meanwhile. */
+    /** How long a lone load balancer lets repeatable requests finish after it has closed its ports. New clients are refused meanwhile. */
     private static final Duration LAST_REQUESTS = Duration.ofSeconds(1);
 
     private final BalancerCore core;
@@ -237,10 +237,11 @@ public final class LoadBalancer implements RunningRole {
         Duration limit = core.drainTime();
         log.info("draining: serving until the requests in flight have ended, for up to {} s", limit.toSeconds());
         core.readiness().leave();
+        long start = System.nanoTime();
         boolean clean = proxy.awaitRequestsInFlight(limit);
         features.leave();
         proxy.members().abandonHolds();
-        clean &= proxy.drainRequests(LAST_REQUESTS);
+        clean &= proxy.drainRequests(LAST_REQUESTS, limit.minusNanos(System.nanoTime() - start));
         if (!clean) {
             log.warn("drain timed out: aborting {} in flight", proxy.activeExchanges());
         }

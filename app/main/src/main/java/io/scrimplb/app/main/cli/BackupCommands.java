@@ -43,8 +43,8 @@ record BackupCommands(CommandContext context) {
     /** The file name that stands for standard output or input. */
     private static final Path STANDARD_STREAM = Path.of("-");
 
-    private static final String BACKUP_IN_IMAGE = "docker compose exec -T lb scrimp backup - >scrimp.zip";
-    private static final String RESTORE_IN_IMAGE = "docker compose run --rm -T lb restore - <scrimp.zip";
+    private static final String BACKUP_IN_IMAGE = Installation.pipedInContainer() + " backup - >scrimp.zip";
+    private static final String RESTORE_IN_IMAGE = Installation.pipedInNewContainer() + " restore - <scrimp.zip";
 
     CommandSpec backup() {
         CommandSpec spec = CommandSpecs.create(

@@ -83,7 +83,8 @@ final class DefaultRoleRunner implements RoleRunner {
     public int runBackend(LoadedConfig config) {
         MemorySaver.start(Role.BACKEND, OptionalLong.empty());
         return run(config, Role.BACKEND, (complete, signals) -> {
-            Backend backend = Backend.start(complete, Optional.of(StateDirectory.usual()));
+            Backend backend = Backend.start(
+                    complete, Optional.of(complete.config().loadBalancer().tls().statePath()));
             ServiceManager.ready(System.getenv());
             signals.await(backend);
         });

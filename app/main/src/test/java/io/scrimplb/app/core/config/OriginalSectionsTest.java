@@ -56,4 +56,15 @@ final class OriginalSectionsTest {
                 .asString()
                 .contains("set it in each application");
     }
+
+    @Test
+    void aBackendWarnsAboutTheKeysOfALoadBalancer() throws Exception {
+        Loading keys = file("{state-dir: /srv/state, timeouts: {drain: 1s}, http3: true}");
+
+        assertThat(keys.as(Role.BACKEND).load().warnings())
+                .singleElement()
+                .asString()
+                .startsWith("http3 has no effect on a backend");
+        assertThat(keys.as(Role.LOAD_BALANCER).load().warnings()).isEmpty();
+    }
 }

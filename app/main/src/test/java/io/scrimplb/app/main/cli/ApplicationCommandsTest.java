@@ -30,6 +30,7 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -53,6 +54,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -336,15 +338,39 @@ class ApplicationCommandsTest {
         assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
     }
 
-    @Test
-    void aContainerWithoutLabelsIsTheTargetUntilAnAddressReplacesIt() throws Exception {
+    private ScriptedEngine restartWithContainer(String applications) throws Exception {
         ScriptedEngine engine = new ScriptedEngine(directory);
         running.push(engine);
         engine.run(ScriptedEngine.container("wiki-1", "127.0.0.1", wiki));
         engine.listen();
         balancer.close();
-        configure("docker: {socket: '" + engine.socket() + "'}");
+        configure(applications + "\ndocker: {socket: '" + engine.socket() + "'}");
         startBalancer();
+        return engine;
+    }
+
+    @Test
+    void aNamedContainerIsDeployedAndItsApplicationIsEditedWhileItIsDown() throws Exception {
+        ScriptedEngine engine = restartWithContainer("");
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--container", "wiki-1"))
+                .startsWith("0 ");
+        assertThat(scrimp("deploy", "wiki")).startsWith("0 ");
+        assertThat(engine.requests()).contains("POST /containers/wiki-1/restart");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(put("wiki", "{\"text\": \"{container: db, port: 1, sleep-after: 1s}\"}")
+                        .text())
+                .contains("cannot stop a container");
+
+        engine.destroy("wiki-1");
+        await().until(() -> scrimp("status").contains("container wiki-1"));
+        String output = scrimp("add", "wiki", "--allow", "127.0.0.1");
+        assertThat(output).contains("503 until the container wiki-1");
+        assertThat(apps.resolve("wiki.yaml")).content().contains("allow");
+    }
+
+    @Test
+    void aContainerWithoutLabelsIsTheTargetUntilAnAddressReplacesIt() throws Exception {
+        restartWithContainer("");
 
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--container", "wiki-1"))
                 .startsWith("0 ");
@@ -354,6 +380,17 @@ class ApplicationCommandsTest {
 
         assertThat(scrimp("add", "wiki=127.0.0.1:" + wiki)).startsWith("0 ");
         assertThat(apps.resolve("wiki.yaml")).content().doesNotContain("container");
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aContainerThatTheConfigurationFileNamesSleepsAndWakes() throws Exception {
+        ScriptedEngine engine = restartWithContainer("    - {name: wiki, container: wiki-1, port: " + wiki
+                + ", domains: a.test, paths: /wiki, sleep-after: 1s}");
+        await().until(() -> engine.requests().contains("POST /containers/wiki-1/stop"));
+
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(engine.requests()).contains("POST /containers/wiki-1/start");
     }
 
     @Test

@@ -173,7 +173,9 @@ class VocabularyTest {
         assumeModules(FILES);
         Path www = Files.createDirectories(directory.resolve("www/note")).getParent();
         for (String page : List.of("note", "long", "short", "sibling", "denied")) {
-            Files.writeString(www.resolve(page + ".html"), "page " + page);
+            for (String suffix : List.of(".html", ".html.gz", ".html.br", ".html.zst")) {
+                Files.writeString(www.resolve(page + suffix), "page " + page);
+            }
         }
         Files.writeString(www.resolve(".htaccess"), "<Files denied.html>\nRequire all denied\n</Files>\n");
         String auth = "auth: {users: {anna: " + HASH + "}}";
@@ -182,6 +184,7 @@ class VocabularyTest {
         scrimp("add", "sibling=" + www + ",pages.vocabulary.test/sibling.html", "--password", "anna");
 
         awaitResponse("pages", "/note", "page note");
+        awaitResponse("pages", "/note.html.gz", "page note");
         awaitResponse("closed", "/note.html", "page note");
         for (String path : List.of(
                 "/long",
@@ -191,6 +194,10 @@ class VocabularyTest {
                 "/short",
                 "/short.html",
                 "/short%2ehtml",
+                "/short.html.gz",
+                "/short.html.%62r",
+                "/long.html.zst",
+                "/sibling.html.gz",
                 "/sibling")) {
             assertThat(get("pages", path)).as(path).contains(" 401 ");
             assertThat(get("pages", path, ANNA)).as(path).contains("page ");
@@ -206,9 +213,17 @@ class VocabularyTest {
         define("replaced", keys + "replace-errors: true");
 
         awaitResponse("kept", "/missing", "Content-Encoding: gzip");
-        awaitResponse("replaced", "/missing", "<p>gone");
-        assertThat(get("replaced", "/missing")).contains(" 404 ").doesNotContain("gzip");
-        assertThat(get("replaced", "/missing.json")).contains(" 404 ", "gzip").doesNotContain("<p>gone");
+        awaitResponse("replaced", "/missing", "Content-Encoding: gzip");
+        String browser = "Accept: text/html,application/xml;q=0.9,*/*;q=0.8";
+        assertThat(get("kept", "/missing", browser)).doesNotContain("<p>gone");
+        assertThat(get("replaced", "/missing", browser))
+                .contains(" 404 ", "<p>gone")
+                .doesNotContain("gzip");
+        for (String type : List.of("*/*", "application/xml", "application/json")) {
+            assertThat(get("replaced", "/missing", "Accept: " + type))
+                    .contains(" 404 ", "gzip")
+                    .doesNotContain("<p>gone");
+        }
     }
 
     private static void answer(HttpExchange exchange) throws IOException {
@@ -216,7 +231,7 @@ class VocabularyTest {
         boolean missing = path.startsWith("/missing");
         boolean stranger =
                 path.equals("/verify") && !exchange.getRequestHeaders().containsKey("Authorization");
-        exchange.getResponseHeaders().set("Content-Type", path.endsWith(".json") ? "application/json" : "text/plain");
+        exchange.getResponseHeaders().set("Content-Type", "text/plain");
         if (missing) {
             exchange.getResponseHeaders().set("Content-Encoding", "gzip");
         }

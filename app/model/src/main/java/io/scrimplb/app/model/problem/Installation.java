@@ -1,6 +1,7 @@
 package io.scrimplb.app.model.problem;
 
 import java.util.Locale;
+import java.util.Optional;
 
 /** How Scrimp LB was installed, and the advice that depends on it. Advice is a clause without a final period. */
 public enum Installation {
@@ -8,19 +9,24 @@ public enum Installation {
     JAR,
     /** The Debian package or the installed archive, which both come with systemd services. */
     PACKAGE,
-    /** The container image. Advice assumes that its Compose service is named {@code lb}. */
+    /** The container image. Advice is for the Compose service {@code lb}, unless {@link #CONTAINER_VARIABLE} is set. */
     IMAGE;
 
     /** The installation of this process, which the launcher script names in a system property. */
     public static final Installation CURRENT =
             valueOf(System.getProperty("scrimp.installation", "jar").toUpperCase(Locale.ROOT));
 
+    /** The environment variable that tells a container its name if it was started with {@code docker run}. */
+    public static final String CONTAINER_VARIABLE = "SCRIMPLB_CONTAINER";
+
+    private static final Optional<String> CONTAINER = Optional.ofNullable(System.getenv(CONTAINER_VARIABLE));
+
     /** Returns what the operator types on the machine to run a command, such as {@code status}. */
     public String command(String arguments) {
         return switch (this) {
             case JAR -> "scrimp " + arguments;
             case PACKAGE -> "sudo scrimp " + arguments;
-            case IMAGE -> "docker compose exec lb scrimp " + arguments;
+            case IMAGE -> docker("exec") + " scrimp " + arguments;
         };
     }
 
@@ -29,13 +35,14 @@ public enum Installation {
         return switch (this) {
             case JAR -> "as the user that runs Scrimp LB or with sudo";
             case PACKAGE -> "with sudo";
-            case IMAGE -> "in the running container, with 'docker compose exec lb scrimp'";
+            case IMAGE -> "in the running container, with '" + docker("exec") + " scrimp'";
         };
     }
 
     /** Says how to start a load balancer. */
     public String startAdvice() {
-        return "start one with '" + (this == IMAGE ? "docker compose up -d" : command("lb")) + "'";
+        String inImage = CONTAINER.isPresent() ? docker("start") : "docker compose up -d";
+        return "start one with '" + (this == IMAGE ? inImage : command("lb")) + "'";
     }
 
     /** Says how to stop the running process. */
@@ -43,7 +50,7 @@ public enum Installation {
         return switch (this) {
             case JAR -> "stop it first";
             case PACKAGE -> "stop it first with 'sudo systemctl stop scrimplb scrimplb-backend'";
-            case IMAGE -> "stop it first with 'docker compose stop lb', and use 'docker compose run --rm -T lb'";
+            case IMAGE -> "stop it first with '" + docker("stop") + "', and use '" + pipedInNewContainer() + "'";
         };
     }
 
@@ -54,7 +61,7 @@ public enum Installation {
                 "to restart a load balancer without losing requests, run 'scrimp lb --replace' with the usual flags";
             case PACKAGE ->
                 "to restart the load balancer without losing requests, run 'sudo systemctl reload scrimplb'";
-            case IMAGE -> "to restart the load balancer, run 'docker compose restart lb'";
+            case IMAGE -> "to restart the load balancer, run '" + docker("restart") + "'";
         };
     }
 
@@ -63,7 +70,26 @@ public enum Installation {
         return switch (this) {
             case JAR -> "ulimit -n " + needed;
             case PACKAGE -> "LimitNOFILE=" + needed + " in the systemd unit";
-            case IMAGE -> "'ulimits: {nofile: " + needed + "}' in the Compose file";
+            case IMAGE ->
+                CONTAINER.isPresent()
+                        ? "'--ulimit nofile=" + needed + "' for 'docker run'"
+                        : "'ulimits: {nofile: " + needed + "}' in the Compose file";
         };
+    }
+
+    /** Returns the beginning of a command that runs without a terminal in the running container. */
+    public static String pipedInContainer() {
+        return docker(CONTAINER.isPresent() ? "exec" : "exec -T") + " scrimp";
+    }
+
+    /** Returns the beginning of a command that runs without a terminal on the volumes of the stopped container. */
+    public static String pipedInNewContainer() {
+        return CONTAINER
+                .map(name -> "docker run --rm -i --volumes-from " + name + " scrimp-lb")
+                .orElse("docker compose run --rm -T lb");
+    }
+
+    private static String docker(String verb) {
+        return CONTAINER.map(name -> "docker " + verb + " " + name).orElse("docker compose " + verb + " lb");
     }
 }

@@ -115,8 +115,11 @@ public record InquiryAnswer(Plan plan, Source requester) {
                 new ArrayList<>(problems(plan, name).map(Problem::details).toList());
         List<Candidate> members =
                 plan.application(name).map(MergedApplication::members).orElse(List.of());
-        Candidate own =
-                own(members, name).filter(Candidate::answers).findFirst().orElse(null);
+        boolean containerIsDown = wanted.namesContainer() && !wanted.hasPort();
+        Candidate own = own(members, name)
+                .filter(member -> containerIsDown || member.answers())
+                .findFirst()
+                .orElse(null);
         if (own == null || !plan.routes().routesOf(name).containsAll(own.routes())) {
             return new Placement(
                     number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
@@ -134,6 +137,9 @@ public record InquiryAnswer(Plan plan, Source requester) {
         if (own(members, name).count() < members.size()) {
             notes.add(
                     "requests are shared with other endpoints that have the same application name; 'scrimp status' lists them");
+        }
+        if (!own.answers()) {
+            notes.add("clients get 503 until the container " + wanted.endpointName() + " is running and healthy");
         }
         notes.addAll(plan.localHttpsNotes(Set.of(name)));
         if (plan.stateOf(own) != AdminState.ENABLED) {

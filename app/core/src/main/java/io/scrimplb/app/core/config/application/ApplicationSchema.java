@@ -332,9 +332,7 @@ public final class ApplicationSchema {
      */
     private static SettingsLayer settings(Values values) {
         SettingsLayer written = SettingsSchema.toLayer(values);
-        if (values.has(LocalTargetSchema.CONTAINER) && values.need(PROTOCOL).usesTcp()) {
-            return written.over(SettingsSchema.forContainer());
-        }
+
         return values.has(LocalTargetSchema.FILES)
                 ? written.over(SettingsSchema.compression(true, values.origin()))
                 : written;

@@ -68,6 +68,7 @@ public final class SleepSchema {
         if (application.has(SLEEP_AFTER)
                 && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::usesTcp)
                 && !application.has(UNIT)
+                && !application.has(LocalTargetSchema.CONTAINER)
                 && !(application.origin() instanceof ValueOrigin.Container)) {
             problems.add(
                     application,
@@ -83,9 +84,15 @@ public final class SleepSchema {
 
     /**
      * Checks that an application file names an allowed systemd unit. Otherwise, anyone who can write to {@code
-     * application-config-dir} could use this process's permissions to start and stop services.
+     * application-config-dir} could use this process's permissions to start and stop services or containers.
      */
     static void checkAllowed(Values application, List<String> allowed, ProblemList problems) {
+        if (application.has(SLEEP_AFTER) && application.has(LocalTargetSchema.CONTAINER) && !application.has(UNIT)) {
+            problems.add(
+                    application,
+                    SLEEP_AFTER,
+                    "cannot stop a container from an application file; define the application with labels, or under 'applications' in the configuration file");
+        }
         application
                 .find(UNIT)
                 .filter(unit -> !allowed.contains(unit))

@@ -147,8 +147,11 @@ public final class ConfigLoader {
         failOn(problems, false);
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
         ScrimpConfig config = ScrimpSchema.toConfig(root, schema);
-        List<String> warnings = new ArrayList<>(
-                ConfigWarnings.of(root, schema, config.loadBalancer().logins()));
+        List<String> warnings = new ArrayList<>(ConfigWarnings.of(
+                root,
+                schema,
+                request.role().or(config::role),
+                config.loadBalancer().logins()));
         warnings.addAll(FilePermissionChecks.warnings(file, values, substitution.replaced(), environment));
         return new LoadedConfig(
                 schema,

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  * <li>the operator's overrides for this application
- * <li>the application itself
+ * <li>the application itself, and then its {@link ContainerDefaults}
  * <li>the operator's overrides for all applications
  * <li>the load balancer's configuration file
  * <li>the built-in default
@@ -121,11 +121,7 @@ public final class ApplicationDefaults {
     public List<EffectiveValue> values(Application application, ValueOrigin from) {
         SettingsLayer own = SettingsSchema.toLayer(
                 application.options().settings().written().from(from));
-        // A container's defaults arrive as part of its definition, although nobody has written them.
-        SettingsLayer defaults = application.hasContainerAddress() ? SettingsSchema.forContainer() : SettingsLayer.NONE;
-        SettingsLayer unchanged =
-                defaults.withKeys(key -> own.find(key, Object.class).equals(defaults.find(key, Object.class)));
-        return values(merged(application.withSettings(unchanged.over(own))));
+        return values(merged(application.withSettings(own)));
     }
 
     private static List<EffectiveValue> values(SettingsLayer all) {
@@ -188,6 +184,7 @@ public final class ApplicationDefaults {
     private SettingsLayer merged(Application application) {
         return override(application.name())
                 .over(application.options().settings())
+                .over(ContainerDefaults.of(application))
                 .over(common);
     }
 

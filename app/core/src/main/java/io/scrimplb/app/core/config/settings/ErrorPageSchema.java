@@ -59,7 +59,7 @@ public final class ErrorPageSchema {
     static final Key<Boolean> REPLACE_ERRORS = Key.of(
             "replace-errors",
             ScalarTypes.BOOLEAN,
-            "Also shows 'error-pages' in place of the application's own errors, except those in JSON. Off by default.");
+            "Also shows 'error-pages' in place of the application's own errors, if the request asks for text/html. Off by default.");
 
     private ErrorPageSchema() {}
 

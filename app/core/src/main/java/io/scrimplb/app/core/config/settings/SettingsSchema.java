@@ -297,20 +297,6 @@ public final class SettingsSchema {
                 .orElseThrow();
     }
 
-    /** Returns the defaults with which no request is lost while a container is being re-created. */
-    public static SettingsLayer forContainer() {
-        ValueOrigin origin = ValueOrigin.DEFAULT;
-        return toLayer(Mapping.of(
-                origin,
-                Map.of(
-                        ALWAYS_REUSE.name(),
-                        ConfigNode.Scalar.of(origin, "false"),
-                        QUEUE_SIZE.name(),
-                        ConfigNode.Scalar.of(origin, "1000"),
-                        QUEUE_TIMEOUT.name(),
-                        ConfigNode.Scalar.of(origin, "30s"))));
-    }
-
     /** Returns a layer that only sets {@code compress}. */
     public static SettingsLayer compression(boolean on, ValueOrigin origin) {
         var value = new SettingsLayer.Value(

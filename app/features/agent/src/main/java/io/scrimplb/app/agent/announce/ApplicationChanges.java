@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.announce;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.config.application.ApplicationFile;
@@ -164,6 +165,7 @@ public final class ApplicationChanges implements MembershipEvents {
     private final Optional<Path> state;
     private final Announcer announcer;
     private final Deploys deploys;
+    private final Optional<ContainerWatcher> containers;
     private final Supplier<Optional<Membership>> cluster;
     private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
     private long lastNumber;
@@ -173,11 +175,13 @@ public final class ApplicationChanges implements MembershipEvents {
             Optional<Path> state,
             Announcer announcer,
             Deploys deploys,
+            Optional<ContainerWatcher> containers,
             Supplier<Optional<Membership>> cluster) {
         this.files = files;
         this.state = state;
         this.announcer = announcer;
         this.deploys = deploys;
+        this.containers = containers;
         this.cluster = cluster;
     }
 
@@ -474,7 +478,10 @@ public final class ApplicationChanges implements MembershipEvents {
                         .text()));
     }
 
-    private static Application inquired(Application definition) {
+    private Application inquired(Application definition) {
+        if (containers.filter(watcher -> watcher.isDown(definition)).isPresent()) {
+            return definition.withPort(Application.NO_PORT);
+        }
         // The load balancer checks an inquiry only for conflicts between routes and listening ports, so a dummy
         // endpoint address will do. The real one may not be known yet, for example if its host name has not been
         // resolved.

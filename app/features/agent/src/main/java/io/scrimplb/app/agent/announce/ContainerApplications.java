@@ -47,7 +47,7 @@ final class ContainerApplications implements ApplicationSource {
 
     @Override
     public Optional<Service> containers(String application) {
-        return Optional.of(new ContainerService(watcher, application));
+        return Optional.of(ContainerService.labelled(watcher, application));
     }
 
     @Override

@@ -6,21 +6,44 @@ import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Stops and starts the containers of an application. Only containers with that application's labels are affected.
+ * Stops and starts the containers of an application. No other containers are affected.
  * Thread-safe.
  */
-record ContainerService(ContainerWatcher watcher, String application) implements Service {
+record ContainerService(ContainerWatcher watcher, Supplier<String> description, Supplier<List<String>> containerIds)
+        implements Service {
+    /** Controls the containers whose labels define the application. */
+    static ContainerService labelled(ContainerWatcher watcher, String application) {
+        return new ContainerService(
+                watcher,
+                () -> "containers of " + watcher.firstApplicationWithContainersOf(application),
+                () -> watcher.containersOf(application));
+    }
+
+    /** Controls whichever containers have these names at the time. */
+    static ContainerService named(ContainerWatcher watcher, List<String> names) {
+        return new ContainerService(
+                watcher,
+                () -> "container " + String.join(" and ", names),
+                () -> watcher.containers().stream()
+                        .filter(container -> names.contains(container.name()))
+                        .sorted(Comparator.comparing(Container::created))
+                        .map(Container::id)
+                        .toList());
+    }
+
     @Override
     public String name() {
-        return "containers of " + watcher.firstApplicationWithContainersOf(application);
+        return description.get();
     }
 
     /**
@@ -29,7 +52,7 @@ record ContainerService(ContainerWatcher watcher, String application) implements
      */
     @Override
     public CompletableFuture<?> start() {
-        List<String> ids = watcher.containersOf(application);
+        List<String> ids = containerIds.get();
         if (ids.isEmpty()) {
             return CompletableFuture.failedFuture(new IOException("it has no container"));
         }
@@ -47,7 +70,7 @@ record ContainerService(ContainerWatcher watcher, String application) implements
 
     @Override
     public CompletableFuture<?> stop() {
-        return change(watcher.containersOf(application), "stop", watcher.engine()::stop);
+        return change(containerIds.get(), "stop", watcher.engine()::stop);
     }
 
     @Override
@@ -63,7 +86,7 @@ record ContainerService(ContainerWatcher watcher, String application) implements
     }
 
     private CompletableFuture<List<String>> running() {
-        return inspect(watcher.containersOf(application))
+        return inspect(containerIds.get())
                 .thenApply(all -> all.stream()
                         .filter(json -> !json.isMissingNode())
                         .map(json -> Container.of(json, Set.of()))

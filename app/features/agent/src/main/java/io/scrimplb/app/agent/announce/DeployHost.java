@@ -42,16 +42,16 @@ record DeployHost(
 
     @Override
     public Optional<Service> containers(String application) {
-        return announcer.source(application).flatMap(source -> source.containers(application));
+        return announcer
+                .source(application)
+                .flatMap(source -> source.containers(application))
+                .or(() -> offered.namedContainers(application));
     }
 
-    /**
-     * Returns the containers that run an application, or else its systemd unit. Containers must come first, or a
-     * container's labels could make us start and stop any systemd service on the host.
-     */
+    /** Returns an application's systemd unit, which labels cannot set, or else its containers. */
     @Override
     public Optional<Service> of(String application, SleepConfig sleep) {
-        return containers(application).or(() -> sleep.unit().map(SystemdUnit::new));
+        return sleep.unit().<Service>map(SystemdUnit::new).or(() -> containers(application));
     }
 
     @Override

@@ -119,7 +119,8 @@ public final class HostedApplications {
                 files.map(own -> own.file("deploys.json", "scrimp deploy --to fails")),
                 Worker.named("deploys"),
                 System::nanoTime);
-        this.changes = new ApplicationChanges(applicationFiles, state, announcer, deploys, audience::membership);
+        this.changes =
+                new ApplicationChanges(applicationFiles, state, announcer, deploys, containers, audience::membership);
         offered.onDefinitions(deploys::definitionsChanged);
         announcer.onAnnounced(
                 () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));

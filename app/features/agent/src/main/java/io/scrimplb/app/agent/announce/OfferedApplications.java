@@ -5,6 +5,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Overlay;
+import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.process.Problems;
@@ -160,6 +161,17 @@ final class OfferedApplications {
      */
     Optional<Application> resolved(Application endpoint) {
         return Optional.ofNullable(endpoints.get(place(endpoint)));
+    }
+
+    /** Returns the containers that an application names with the key {@code container}. */
+    Optional<Service> namedContainers(String application) {
+        List<String> names = defined.getOrDefault(application, List.of()).stream()
+                .filter(Application::namesContainer)
+                .map(Application::endpointName)
+                .distinct()
+                .sorted()
+                .toList();
+        return names.isEmpty() ? Optional.empty() : containers.map(watcher -> ContainerService.named(watcher, names));
     }
 
     private static String place(Application endpoint) {

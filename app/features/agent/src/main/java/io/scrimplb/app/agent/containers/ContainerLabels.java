@@ -50,13 +50,11 @@ record ContainerLabels(
     /**
      * An application defined by a container's labels.
      *
-     * @param replaced a variant of the definition that is used while the container is being replaced. Its default queue
-     *     size and timeout are larger
      * @param settings the parsed settings, with built-in defaults applied
      */
-    record Labelled(Application config, Application replaced, ApplicationSettings settings) {
-        Labelled(Application config, Application replaced) {
-            this(config, replaced, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
+    record Labelled(Application config, ApplicationSettings settings) {
+        Labelled(Application config) {
+            this(config, ApplicationDefaults.BUILT_IN.of(config).orElseThrow());
         }
 
         /** Describes the application's routes and who can use them. */
@@ -94,12 +92,6 @@ record ContainerLabels(
     private static final Set<String> PATHS = Set.of("paths");
     private static final Set<String> PORT = Set.of("port", "application-port");
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
-
-    /**
-     * The default request queue settings during a container replacement. They are generous because stopping the old
-     * container alone can take 10 seconds.
-     */
-    private static final Map<String, String> QUEUE_DEFAULTS = Map.of("queue-size", "1000", "queue-timeout", "30s");
 
     /** @param shared the definitions that other containers have for the Traefik middlewares that this one names */
     static ContainerLabels read(Container container, DockerConfig config, Shared shared) {
@@ -246,11 +238,7 @@ record ContainerLabels(
         if (!has(labels, PORT)) {
             labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
-        // A container can stop without warning, leaving dead connections in the pool. A failed POST cannot safely be
-        // retried, so by default such requests get a new connection.
-        if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
-            labels.putIfAbsent("always-reuse", "false");
-        }
+
         // Parse before checking for required labels, so that a misspelled label is not reported as missing.
         Application config = ApplicationLabels.read(container.name(), labels);
         if (!has(labels, ROUTES)) {
@@ -276,10 +264,7 @@ record ContainerLabels(
                                                                     .iterator()
                                                                     .next() + UDP_PORT));
         }
-        if (!udp) {
-            QUEUE_DEFAULTS.forEach(labels::putIfAbsent);
-        }
-        return new Labelled(config, ApplicationLabels.read(container.name(), labels));
+        return new Labelled(config);
     }
 
     private static ConfigException missing(Container container, String key, String message) {

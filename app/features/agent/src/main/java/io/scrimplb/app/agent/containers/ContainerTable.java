@@ -10,6 +10,7 @@ import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Container.State;
 import io.scrimplb.app.agent.containers.engine.Image;
+import io.scrimplb.app.core.config.settings.ContainerDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
@@ -515,7 +516,8 @@ final class ContainerTable {
         if (found.isEmpty()) {
             boolean beingReplaced =
                     interruptions.containsKey(application.config().name());
-            return (beingReplaced ? application.replaced() : application.config()).at(Application.NO_PORT, endpoint);
+            return (beingReplaced ? ContainerDefaults.duringReplacement(application.config()) : application.config())
+                    .at(Application.NO_PORT, endpoint);
         }
         return found.get().applyTo(application.config(), endpoint);
     }

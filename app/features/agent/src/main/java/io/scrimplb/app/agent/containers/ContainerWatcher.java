@@ -222,6 +222,14 @@ public final class ContainerWatcher implements AutoCloseable {
                 : networkPath.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
     }
 
+    /** Returns whether a definition names a container that is missing, stopped or not healthy. */
+    public boolean isDown(Application definition) {
+        return definition.namesContainer()
+                && containers.stream()
+                        .noneMatch(container -> container.name().equals(definition.endpointName())
+                                && container.state() == Container.State.RUNNING);
+    }
+
     /** Schedules an immediate inspection of the given containers. */
     public void refresh(List<String> ids) {
         worker.execute(() -> {

@@ -168,6 +168,10 @@ public final class Deploys implements Feature, MembershipEvents {
         return worker.submit(() -> {
             long now = nanoTime.getAsLong();
             List<Application> defined = definitionForDeploy(application);
+            if (containers.isPresent() && records.of(defined).overridesTarget()) {
+                throw DeployRefused.because(
+                        application + " was moved from its container with '--to'; use '-- COMMAND' to restart it");
+            }
             Deploy deploy = request.target().isEmpty()
                     ? new RestartDeploy(host, sleepers, records, defined, request, containers, now)
                     : switchTo(defined, request, now);
@@ -219,7 +223,8 @@ public final class Deploys implements Feature, MembershipEvents {
 
     private Deploy switchTo(List<Application> defined, DeployRequest request, long now) throws DeployRefused {
         String name = defined.get(0).name();
-        if (host.containers(name).isPresent() || Overlay.sleepOf(defined).isPresent()) {
+        boolean labelled = host.containers(name).isPresent() && !defined.get(0).namesContainer();
+        if (labelled || Overlay.sleepOf(defined).isPresent()) {
             throw DeployRefused.because(name
                     + (host.containers(name).isPresent()
                             ? " is served by containers"

@@ -340,7 +340,13 @@ final class Sleeper {
      */
     private boolean hasAddresses() {
         return applications.values().stream()
-                .allMatch(endpoints -> endpoints.stream().anyMatch(Overlay::hasAddress));
+                .allMatch(endpoints -> endpoints.stream().anyMatch(this::hasAddress));
+    }
+
+    private boolean hasAddress(Application endpoint) {
+        return endpoint.namesContainer()
+                ? host.resolved(endpoint).filter(Application::hasPort).isPresent()
+                : Overlay.hasAddress(endpoint);
     }
 
     private boolean mayRetry(long nowNanos) {

@@ -74,14 +74,15 @@ final class Sleepers {
     }
 
     /**
-     * Handles the removal of a {@code sleep-after} setting. If the systemd unit is asleep, it is started now, because
+     * Handles the removal of a {@code sleep-after} setting. If the unit or named container is asleep, it is started now, because
      * requests will no longer wake it.
      */
     private void dismiss(Sleeper sleeper, Map<String, List<Application>> definitions) {
         boolean needed = sleeper.applications().stream()
                 .anyMatch(name -> definitions.containsKey(name)
                         && !byApplication.containsKey(name)
-                        && host.containers(name).isEmpty());
+                        && (host.containers(name).isEmpty()
+                                || definitions.get(name).get(0).namesContainer()));
         if (needed && !sleeper.isAwake()) {
             var unused = sleeper.service().start().whenComplete((started, failure) -> {
                 if (failure != null) {

@@ -48,7 +48,7 @@ class ContainerServiceTest {
             engine.run(ScriptedEngine.container("other", "127.0.0.1", 9, "scrimp.domains=other.test"));
             watcher.start((applications, problems) -> {});
             await().until(() -> watcher.containersOf("wiki").size() == 3);
-            ContainerService service = new ContainerService(watcher, "wiki");
+            ContainerService service = ContainerService.labelled(watcher, "wiki");
 
             service.stop().get();
             assertThat(service.isRunning().get()).isFalse();

@@ -8,8 +8,11 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.core.config.TestSettings;
 import io.scrimplb.app.core.config.application.ApplicationDirectory;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.proxy.spec.HealthSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,7 +88,12 @@ final class ContainerLabelsTest {
         Application application = only(read("scrimp.domains=a.test, b.test"));
 
         assertThat(routes(application)).isEqualTo("web [a.test, b.test] [/] 3000");
-        assertThat(TestSettings.text(application.options().settings())).contains("\"always-reuse\":\"false\"");
+        assertThat(ApplicationDefaults.BUILT_IN
+                        .of(application.withOrigin(new Origin(Origin.Kind.CONTAINER, "web", 0)))
+                        .orElseThrow()
+                        .health()
+                        .reuse())
+                .isEqualTo(HealthSpec.Reuse.IF_REPEATABLE);
     }
 
     @Test
@@ -132,7 +140,7 @@ final class ContainerLabelsTest {
     void labelsMeanTheSameAsAFile(@TempDir Path directory) throws IOException {
         String hash = "$2b$10$" + "a".repeat(53);
         Files.writeString(directory.resolve("a.scrimp.yaml"), """
-                {name: web, port: 3000, domains: a.test, version: 1.2.0, always-reuse: "false", health: {path: /up, expected-status: ["200", "204"]},
+                {name: web, port: 3000, domains: a.test, version: 1.2.0,  health: {path: /up, expected-status: ["200", "204"]},
                  filters: [{allow: [10.0.0.0/8, "fd00::/8"]}, {auth: {users: {anna@a.test: "%s"}}}]}
                 """.formatted(hash));
         Application file = new ApplicationDirectory(directory, List.of(), List.of())

@@ -253,6 +253,9 @@ public final class ScriptedEngine implements AutoCloseable {
         }
         if (request.endsWith("/start")) {
             start(id);
+        } else if (request.endsWith("/restart")) {
+            state(id, "exited", "die");
+            start(id);
         } else if (request.endsWith("/stop")) {
             kill(id, 15);
             state(id, "exited", "die");

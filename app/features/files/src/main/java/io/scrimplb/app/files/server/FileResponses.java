@@ -6,6 +6,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.AcceptEncoding;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.spec.LocalContent;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.time.Duration;
@@ -21,12 +22,6 @@ import java.util.concurrent.ThreadLocalRandom;
  * headers. Each instance handles one request.
  */
 final class FileResponses {
-
-    private record Encoding(String name, String suffix) {}
-
-    /** The supported encodings. If a client gives several the same weight, the earliest in this list is used. */
-    private static final List<Encoding> ENCODINGS =
-            List.of(new Encoding("br", ".br"), new Encoding("zstd", ".zst"), new Encoding("gzip", ".gz"));
 
     /**
      * A precompressed file is outdated if it is older than the original by more than this margin. The margin lets a
@@ -55,7 +50,7 @@ final class FileResponses {
         Optional<String> encoding = Optional.empty();
         double best = 0;
         AcceptEncoding accepted = new AcceptEncoding(String.join(",", request.values("Accept-Encoding")));
-        for (Encoding candidate : ENCODINGS) {
+        for (LocalContent.Encoding candidate : LocalContent.ENCODINGS) {
             Optional<Entry> copy = root.findFile(original.path() + candidate.suffix());
             if (copy.isPresent()
                     && resolver.maySend(copy.get())
