@@ -11,8 +11,8 @@ ask_proxy() { in_network internet python3 "$checks/traefik.py" "$1" "$public"; }
 paste_hints() {
   local status entries logins
   status=$(on mover scrimp status 2>&1 || true)
-  entries=$(grep -oP 'docker.middlewares: \K"\w+": \[.*?\](?= [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
-  logins=$(grep -oP 'the list logins: \K\{.*?\}(?= [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
+  entries=$(grep -oP '/etc/scrimplb/scrimp.json, [^:]*: "docker": \{"middlewares": \{\K"\w+": \[.*?\](?=\}\} [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
+  logins=$(grep -oP '"logins": \[\K\{.*?\}(?=\] [A-Z])' <<<"$status" | sort -u | paste -sd,) || fail "$status"
   say "the hints propose $entries and $logins"
   printf '{"docker": {"labels": "traefik", "middlewares": {%s, "retry@file": []}}, "logins": [%s]}\n' \
     "$entries" "$logins" >"$work/mover/root/etc/scrimplb/scrimp.json"

@@ -1,6 +1,7 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.certificates.TestCertificateAuthority;
@@ -104,6 +105,30 @@ class MistakesIT {
                 .anyMatch(line -> line.startsWith("shop is served at https://good.example.com"));
         assertThat(rig.scrimp("certs", "-c", file).run().stdout())
                 .anyMatch(line -> line.matches("\\*.example.com +file +[0-9-]{10} .*"));
+    }
+
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aSecondStartIsToldToReplaceTheFirst() throws Exception {
+        String file = write(
+                        "lb.yaml",
+                        "{bind-address: 127.0.0.1, port: 0, admin-address: '127.0.0.1:0', state-dir: %s}"
+                                .formatted(directory.resolve("state")))
+                .toString();
+        Scrimp first = rig.scrimp("lb", "-c", file).start();
+        await().until(() -> Files.exists(directory.resolve("state/handover/running")));
+
+        assertThat(onlyComplaint(rig.scrimp("lb", "-c", file).run(), PORT)).contains("already running", "--replace");
+        assertThat(rig.scrimp("certs", "-c", file).run().stdout())
+                .anyMatch(line -> line.contains("--acme EMAIL --replace"));
+        assertThat(rig.scrimp("certs", "-c", file)
+                        .property("scrimp.installation", "image")
+                        .run()
+                        .stdout())
+                .anyMatch(line -> line.contains("Compose file"));
+
+        rig.scrimp("lb", "-c", file, "--replace").start();
+        assertThat(first.awaitExit()).isZero();
     }
 
     @Test

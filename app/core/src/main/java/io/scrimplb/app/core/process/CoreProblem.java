@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.unknown;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 
@@ -30,7 +31,7 @@ public enum CoreProblem implements ProblemCode {
             "restart",
             "{machine} needs a restart",
             "The changes to {keys} take effect only after a restart.",
-            "Restart the {role}, or revert the changes and run 'scrimp reload'.")),
+            "Restart the {role}, or revert the changes and run 'scrimp reload'{advice}.")),
     SHARED_CONFIGURATION_INVALID(warning(
             "shared configuration",
             "Part of the shared configuration has no effect on {machine}",
@@ -56,7 +57,8 @@ public enum CoreProblem implements ProblemCode {
             "certificates",
             "A domain has no certificate on {machine}",
             "No certificate covers {domains}, so browsers refuse the connection.",
-            "Add a certificate under 'certificates' in the configuration, or turn on 'acme'.")),
+            "Add a certificate under 'certificates' in the configuration. To turn on 'acme' instead, "
+                    + Installation.CURRENT.flagAdvice("--acme EMAIL") + ".")),
     CERTIFICATE_MISSING(
             error("certificate", "The certificate {name} is missing", "", "").withCondition("unusable")),
     CERTIFICATE_NOT_REPLACED(warning(

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.cluster.ClusterBootstrap;
 import io.scrimplb.app.core.config.application.DocumentSchema;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.handover.RunningProcess;
 import io.scrimplb.app.core.process.handover.ServiceManager;
 import io.scrimplb.app.core.process.jvm.MemorySaver;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -18,6 +19,7 @@ import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.runtime.LoadBalancerProcess;
 import io.scrimplb.app.main.runtime.SignalLoop;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
@@ -51,6 +53,16 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public int runLoadBalancer(LoadedConfig config, boolean replaces) {
+        Path state = config.config().loadBalancer().tls().statePath();
+        if (!replaces && !config.onlyOrchestrator() && RunningProcess.isServing(new StateDirectory(state))) {
+            throw new CommandFailure(
+                    ExitCode.PORT,
+                    "a load balancer is already running with the state directory " + state + "; "
+                            + (Installation.CURRENT == Installation.JAR
+                                    ? "to replace it, repeat this command with --replace and with all the flags that it was started with"
+                                    : "to change it, " + Installation.CURRENT.flagAdvice("FLAGS"))
+                            + ". A second one needs its own state-dir");
+        }
         MemorySaver.start(
                 Role.LOAD_BALANCER, config.config().loadBalancer().limits().memory());
         return run(

@@ -311,6 +311,11 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     @Override
+    public boolean isStopping() {
+        return signals.isOver();
+    }
+
+    @Override
     public boolean isReady() {
         return running.notReady().isEmpty();
     }

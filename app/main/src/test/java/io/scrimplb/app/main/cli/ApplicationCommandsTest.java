@@ -333,7 +333,8 @@ class ApplicationCommandsTest {
                 scrimp("maintenance", "wiki", "on", "--message", "Back soon").startsWith("0 "));
         await().until(() -> get("/wiki").contains("Back soon"));
 
-        assertThat(scrimp("add", "wiki", "--allow", "192.0.2.1")).startsWith("0 ");
+        assertThat(scrimp("add", "wiki", "--unset", "allow", "--allow", "192.0.2.1"))
+                .startsWith("0 ");
 
         assertThat(get("/wiki")).doesNotContain("Back soon").isNotEqualTo("wiki");
     }
@@ -375,11 +376,69 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--container", "wiki-1"))
                 .startsWith("0 ");
         assertThat(get("/wiki")).isEqualTo("wiki");
-        assertThat(scrimp("show", "wiki")).contains("wiki-1").doesNotContain("always-reuse");
+        assertThat(scrimp("show", "wiki")).contains("wiki-1:" + wiki).doesNotContain("always-reuse");
         assertThat(put("wiki", "{\"text\": \"container: wiki-1\"}").text()).contains("requires 'port'");
 
         assertThat(scrimp("add", "wiki=127.0.0.1:" + wiki)).startsWith("0 ");
         assertThat(apps.resolve("wiki.yaml")).content().doesNotContain("container");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"dist", "dist,f.test", "dist/v1.2", "dist@8080"})
+    void aBareWordIsNotTakenForADomain(String rest) {
+        assertThat(scrimp("add", "f=" + rest)).startsWith("2 ").contains("./dist", "dist:PORT", "--container dist");
+        assertThat(ApplicationFlag.parseChange("f=" + rest.replace("dist", "localhost"))
+                        .domains())
+                .contains("localhost");
+    }
+
+    @Test
+    void listsGrowUnlessTheyAreUnset() throws Exception {
+        scrimp("add", "wiki=" + wiki + ",a.test/wiki", "--allow=127.0.0.1", "--header=A: b");
+
+        assertThat(scrimp("add", "wiki", "--allow=fd00::/8", "--header=Set-Cookie: key=hunter2"))
+                .contains("allow now lists 127.0.0.1, fd00::/8", "header now lists A, Set-Cookie");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(scrimp("show", "wiki")).contains("A: b").doesNotContain("hunter2");
+        assertThat(scrimp("add", "wiki", "--unset=allow", "--allow=::1")).endsWith("allow now lists ::1");
+    }
+
+    @Test
+    void showAnswersAMistakeInAFileWithTheRightForm() throws Exception {
+        for (var mistake : Map.of(
+                        "domains: *.i.test",
+                        "in quotes",
+                        "domains: a.test, b.test",
+                        "[a.example.com, b.example.com]",
+                        "domains: k.test/api",
+                        "'paths'",
+                        "address: /some/dir",
+                        "files: {dir: /some/dir}")
+                .entrySet()) {
+            Files.writeString(apps.resolve("d.yaml"), mistake.getKey());
+
+            assertThat(scrimp("show", "d")).startsWith("3 ").contains("d.yaml:1", mistake.getValue());
+        }
+    }
+
+    @Test
+    void reloadOmitsTheKeysBelowOneThatItNames() throws Exception {
+        configure("docker: {middlewares: {lan: [{allow: private}]}}");
+
+        assertThat(scrimp("reload")).contains("need a restart: docker\n");
+    }
+
+    @Test
+    void theHintForADrainedApplicationHasWholeCommands() throws Exception {
+        backend("applications: [{name: far, port: " + wiki + ", domains: a.test, paths: /far}]");
+        await().until(() -> scrimp("drain", "far").startsWith("0 "));
+
+        String status = await().until(() -> scrimp("status", "far"), text -> text.contains("--undo"));
+
+        assertThat(status).contains("'scrimp maintenance far on'");
+        String command = status.replaceFirst("(?s).*'scrimp (drain far --undo --backend [^']+)'.*", "$1");
+        assertThat(scrimp(command.split(" "))).startsWith("0 ");
+        await().until(() -> get("/far").equals("wiki"));
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.scrimplb.app.core.config.load.ConfigLoader;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
@@ -137,7 +138,7 @@ class VocabularyTest {
             }
             await().untilAsserted(() -> assertThat(scrimp("show", name))
                     .contains(setting.key() + " = ")
-                    .doesNotContain("$2b$", "no-store", "filters["));
+                    .doesNotContain("$2b$", "Cache-Control: " + QuotedText.MASK, "filters["));
         }
 
         scrimp("add", flag, "--unset", setting.key());
@@ -151,7 +152,7 @@ class VocabularyTest {
     void aSecondUserJoinsTheFirstAndUnsetRemovesBoth(String name, String keys) throws Exception {
         define(name, "port: " + target + "\n" + keys.formatted(HASH));
 
-        scrimp("add", name, "--password", "bob");
+        assertThat(scrimp("add", name, "--password", "bob")).endsWith("password now lists anna, bob\n");
         assertThat(get(name, "/")).contains(" 401 ");
         assertThat(List.of(get(name, "/", ANNA), get(name, "/", BOB))).allMatch(text -> text.contains("path=/"));
 

@@ -65,6 +65,24 @@ public enum Installation {
         };
     }
 
+    /** Says how to give a running load balancer another flag, such as {@code --docker}. */
+    public String flagAdvice(String flag) {
+        return switch (this) {
+            case JAR -> "repeat your 'scrimp lb' command with all its flags, and add " + flag + " --replace";
+            case PACKAGE -> "run '" + command("lb " + flag) + "'";
+            case IMAGE -> "add " + flag + " to 'command' in the Compose file, and run 'docker compose up -d'";
+        };
+    }
+
+    /** Names the configuration file that a process without one would find. */
+    public String configurationFile() {
+        return switch (this) {
+            case JAR -> "scrimp.yaml in the directory where you start Scrimp LB";
+            case PACKAGE -> "/etc/scrimplb/scrimp.json";
+            case IMAGE -> "config/scrimp.yaml beside the Compose file";
+        };
+    }
+
     /** Says how to raise the limit on open files. */
     public String openFilesAdvice(long needed) {
         return switch (this) {

@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.error.Mark;
@@ -194,7 +195,9 @@ public final class DocumentParser {
         }
         // Use only the first line of the parser's message. The other lines quote the document, which may contain
         // secrets.
-        String problem = marked.getProblem().lines().findFirst().orElse("unreadable");
+        String problem = Objects.toString(marked.getContext()).matches("while scanning an (alias|anchor)")
+                ? "found character"
+                : marked.getProblem().lines().findFirst().orElse("unreadable");
         String message = YAML_ERRORS.entrySet().stream()
                 .filter(known -> problem.startsWith(known.getKey()))
                 .max(Comparator.comparingInt(known -> known.getKey().length()))

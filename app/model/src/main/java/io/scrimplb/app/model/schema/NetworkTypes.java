@@ -221,10 +221,18 @@ public final class NetworkTypes {
         if (name.length() > MAX_DOMAIN_CHARACTERS || !HOST.matcher(name).matches()) {
             throw new BadValueException("must be a domain such as www.example.com or *.example.com, not "
                     + QuotedText.quote(text)
-                    + (text.contains("://") || text.contains("/") || text.contains(":")
-                            ? "; leave out scheme, port and path"
-                            : ""));
+                    + domainAdvice(text));
         }
         return wildcard ? "*." + name : name;
+    }
+
+    private static String domainAdvice(String text) {
+        if (text.strip().matches(".*[, ].*")) {
+            return "; write several as a list, such as [a.example.com, b.example.com]";
+        }
+        if (text.matches("(.*://)?[^/]*[^/:]/.+")) {
+            return "; leave out scheme, port and path. An application's path belongs in 'paths'";
+        }
+        return text.contains("/") || text.contains(":") ? "; leave out scheme, port and path" : "";
     }
 }

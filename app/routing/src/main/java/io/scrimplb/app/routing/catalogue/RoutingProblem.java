@@ -54,8 +54,8 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} has no endpoint in service",
             "{endpoint} was taken out of service, and no other endpoint is left.",
-            "Put the endpoint back into service with 'scrimp drain --undo' or in the console. If"
-                    + " the outage is planned, show a maintenance page with 'scrimp maintenance'.")),
+            "Put the endpoint back into service in the way that it was taken out: {ways}. If"
+                    + " the outage is planned, show a maintenance page with 'scrimp maintenance {name} on'.")),
     PORT_CLOSED(error(
             Subject.APPLICATION,
             "{name} is not listening",
@@ -205,7 +205,7 @@ public enum RoutingProblem implements ProblemCode {
             "drain",
             "{machine} is drained",
             "These applications are out of service: {applications}.",
-            "Run 'scrimp drain --undo' to put them back into service.")),
+            "Run 'scrimp drain --undo' on that machine to put them back into service.")),
     HOST_NAME_UNRESOLVED(warning(
             "host name",
             "{machine} cannot resolve {name}",

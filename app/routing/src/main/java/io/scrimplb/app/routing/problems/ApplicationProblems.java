@@ -154,16 +154,24 @@ final class ApplicationProblems {
             found.add(down(name, explained.isEmpty() ? List.of(withoutEndpoint(name, missed, machines)) : explained));
         } else {
             endpoints.stream()
-                    .map(Assessment::endpoint)
-                    .filter(EndpointFindings::isOutOfService)
+                    .filter(judged -> EndpointFindings.isOutOfService(judged.endpoint()))
                     .findFirst()
                     .ifPresent(judged -> found.add(down(
                             name,
                             List.of(RoutingProblem.LAST_ENDPOINT_DRAINED.about(
-                                    name, arg("endpoint", judged.label()))))));
+                                    name,
+                                    arg("endpoint", judged.endpoint().label()),
+                                    arg("ways", waysToUndoDrain(name, judged)))))));
         }
         versions(application, found);
         return found;
+    }
+
+    private static String waysToUndoDrain(String name, Assessment drained) {
+        String machine = drained.endpoint().machine();
+        String command = "with 'scrimp drain " + name + " --undo";
+        return (drained.onBackend() ? command + " --backend " + machine + "' on a load balancer, " : "")
+                + (machine.isEmpty() ? "" : command + "' on " + machine + ", or ") + "in the console";
     }
 
     private static boolean works(Assessment judged) {

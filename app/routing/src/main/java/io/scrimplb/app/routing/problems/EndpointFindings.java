@@ -10,6 +10,7 @@ import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -54,7 +55,7 @@ final class EndpointFindings {
      * @param cause the cause of the failure; empty if the endpoint works or was stopped on purpose
      * @param notes the application's other problems, as reported by the endpoint's backend
      */
-    record Assessment(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes) {}
+    record Assessment(EndpointStatus endpoint, Optional<Problem> cause, List<Problem> notes, boolean onBackend) {}
 
     /** The cause of an endpoint's failure, and when the endpoint was first and last seen failing. */
     record Failure(Problem cause, Instant since, Instant lastSeen) {}
@@ -108,7 +109,7 @@ final class EndpointFindings {
             }
         }
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
-            return new Assessment(named, Optional.empty(), notes);
+            return new Assessment(named, Optional.empty(), notes, isOnBackend(endpoint));
         }
         boolean unfit = isUnfit(endpoint);
         boolean away = member != null && member.condition() == MemberStatus.Condition.AWAY;
@@ -139,7 +140,7 @@ final class EndpointFindings {
             if (last != null && now.isBefore(last.lastSeen().plus(FAILURE_RETENTION))) {
                 return failing(application, named, last.cause(), last.lastSeen(), notes);
             }
-            return new Assessment(named, Optional.empty(), notes);
+            return new Assessment(named, Optional.empty(), notes, isOnBackend(endpoint));
         }
         if (member != null && EndpointProblems.isUnreachable(cause)) {
             cause = reported.nat(member).orElse(cause);
@@ -155,7 +156,16 @@ final class EndpointFindings {
         failures.put(key, new Failure(cause, since, lastSeen));
         Problem located =
                 cause.withArgument(EndpointProblems.ENDPOINT, endpoint.label()).withEndpoint(endpoint.address());
-        return new Assessment(isUnfit(endpoint) ? endpoint : endpoint.silentSince(since), Optional.of(located), notes);
+        return new Assessment(
+                isUnfit(endpoint) ? endpoint : endpoint.silentSince(since),
+                Optional.of(located),
+                notes,
+                isOnBackend(endpoint));
+    }
+
+    private boolean isOnBackend(EndpointStatus endpoint) {
+        MemberStatus member = members.get(endpoint.member());
+        return member != null && member.role() == Role.BACKEND;
     }
 
     private static String key(String application, EndpointStatus endpoint) {

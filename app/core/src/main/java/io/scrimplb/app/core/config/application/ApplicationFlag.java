@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -51,6 +52,10 @@ public record ApplicationFlag(
 
     /** Matches the targets that cannot be a route: a port with or without a host, a URL, a socket or a relative path. */
     private static final Pattern TARGET = Pattern.compile("([^/]*:)?[0-9]+([/@].*)?|([a-z0-9]+://|unix:|\\./).*");
+
+    /** Matches an argument whose first word has neither a dot nor a port. It could be a directory, a host or a domain. */
+    private static final Pattern BARE_WORD = Pattern.compile(
+            "[^=]*=(?!localhost(?:[,/@]|$))(?<path>(?<word>(?=[^,/@]*\\p{L})[^.:,/@]+)(?:/[^,@]*)?)(?:[,@].*)?");
 
     public ApplicationFlag {
         domains = List.copyOf(domains);
@@ -111,6 +116,13 @@ public record ApplicationFlag(
      */
     public static ApplicationFlag parseChange(String text) {
         refuseLateTarget(text);
+        Matcher bare = BARE_WORD.matcher(text);
+        if (bare.matches()) {
+            throw new IllegalArgumentException(QuotedText.printable(
+                    ("%1$s is ambiguous; write ./%1$s for a directory, %2$s:PORT for a host, or PORT with --container %2$s"
+                                    + " for a container. If it is a domain, put the target before it")
+                            .formatted(bare.group("path"), bare.group("word"))));
+        }
         String whole = text.contains("=") ? text : text + "=";
         // An IPv6 address without a port cannot be a target, so it is the first domain.
         whole = whole.replaceFirst("^([^=]*=)(?=\\[[^\\]]*](?!:))", "$1,");

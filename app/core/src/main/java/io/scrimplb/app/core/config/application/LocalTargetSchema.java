@@ -159,6 +159,11 @@ public final class LocalTargetSchema {
     private LocalTargetSchema() {}
 
     private static SocketAddress address(String text) throws BadValueException {
+        if (text.startsWith("/") || text.startsWith(".")) {
+            String path = text.startsWith("/") ? QuotedText.line(text) : "/ABSOLUTE/PATH";
+            throw new BadValueException("is a path; to serve a directory, replace this key with 'files: {dir: " + path
+                    + "}'. For a socket, write unix:" + path);
+        }
         Optional<TargetUrl> url = TargetUrl.parse(text);
         return SOCKET_OR_HOST.parse(url.isPresent() ? url.get().address().toString() : text);
     }

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.config.file.FileStamp;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.PolledFile;
 import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
@@ -118,7 +119,8 @@ public final class ConfigurationWatch {
         if (!needRestart.isEmpty()) {
             all.add(CoreProblem.RESTART_REQUIRED.of(
                     arg("keys", String.join(", ", needRestart)),
-                    arg("role", role == Role.BACKEND ? "backend" : "load balancer")));
+                    arg("role", role == Role.BACKEND ? "backend" : "load balancer"),
+                    arg("advice", role == Role.BACKEND ? "" : "; " + Installation.CURRENT.restartAdvice())));
         }
         problems.set(all);
     }

@@ -109,7 +109,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
         if (!ofLoadBalancer || (role == Role.BACKEND && path.equals("timeouts.drain"))) {
             return EffectiveValue.isWithin(path, ScrimpSchema.APPLICATIONS.name())
                     ? Optional.empty()
-                    : Optional.of(path);
+                    : Optional.of(ofLoadBalancer ? path : path.split("[.\\[]", 2)[0]);
         }
         return fixed.stream()
                 .filter(key -> role == Role.LOAD_BALANCER && EffectiveValue.isWithin(path, key))

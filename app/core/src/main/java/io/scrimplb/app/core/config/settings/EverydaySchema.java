@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -204,9 +205,11 @@ public final class EverydaySchema {
                                 .map(JsonNode::asText)
                                 .toList()
                                 .toString()))
-                .or(() -> sole(entry, "auth", "users").map(users -> value.apply(PASSWORD, masked(users, ":"))))
+                .or(() -> sole(entry, "auth", "users")
+                        .map(users -> value.apply(PASSWORD, lines(users, ":", user -> true))))
                 .or(() -> sole(entry, "auth", "login").map(name -> value.apply(LOGIN, name.asText())))
-                .or(() -> sole(entry, "headers", "response", "set").map(set -> value.apply(HEADER, masked(set, ": "))))
+                .or(() -> sole(entry, "headers", "response", "set")
+                        .map(set -> value.apply(HEADER, lines(set, ": ", "Set-Cookie"::equalsIgnoreCase))))
                 .or(() -> sole(entry, "rewrite", "path")
                         .filter(path -> path.asText().equals("/"))
                         .map(path -> value.apply(STRIP_PREFIX, "true")))
@@ -226,9 +229,13 @@ public final class EverydaySchema {
         return node;
     }
 
-    private static String masked(JsonNode object, String separator) {
+    private static String lines(JsonNode object, String separator, Predicate<String> isSecret) {
         return object.propertyStream()
-                .map(entry -> entry.getKey() + separator + QuotedText.MASK)
+                .map(entry -> entry.getKey()
+                        + separator
+                        + (isSecret.test(entry.getKey())
+                                ? QuotedText.MASK
+                                : entry.getValue().asText()))
                 .collect(Collectors.joining(", "));
     }
 }

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import jdk.net.ExtendedSocketOptions;
@@ -35,6 +36,7 @@ final class HandoverConnection implements AutoCloseable {
     static final String RELEASED = "released";
     static final String READY = "ready";
     static final String GOODBYE = "goodbye";
+    static final String SERVING = "serving";
     static final String WAKE = "wake";
     static final String ABORT = "abort";
     static final String REASON = "reason";
@@ -108,7 +110,7 @@ final class HandoverConnection implements AutoCloseable {
      * @throws HandoverException if a different message arrives, or none arrives in time
      */
     JsonNode receive(String type, Duration limit) throws HandoverException {
-        return receive(type, type, limit);
+        return receive(List.of(type), limit);
     }
 
     /** Waits for a message of the given type, and returns its fields. */
@@ -124,15 +126,15 @@ final class HandoverConnection implements AutoCloseable {
         }
     }
 
-    /** Waits for a message of either of the two given types. See {@link #receive(String, Duration)}. */
-    JsonNode receive(String optional, String type, Duration limit) throws HandoverException {
+    /** Waits for a message of any of the given types. See {@link #receive(String, Duration)}. */
+    JsonNode receive(List<String> types, Duration limit) throws HandoverException {
         JsonNode message = parse(line(limit));
         String found = message.path(TYPE).asText();
         if (found.equals(ABORT)) {
             throw new HandoverException(Kind.REFUSED, message.path(REASON).asText("no reason given"));
         }
-        if (!found.equals(type) && !found.equals(optional)) {
-            throw new HandoverException(Kind.SILENT, "it sent \"" + found + "\" instead of \"" + type + "\"");
+        if (!types.contains(found)) {
+            throw new HandoverException(Kind.SILENT, "it sent \"" + found + "\" instead of \"" + types.get(0) + "\"");
         }
         return message;
     }

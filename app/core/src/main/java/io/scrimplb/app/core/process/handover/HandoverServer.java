@@ -161,7 +161,12 @@ public final class HandoverServer implements AutoCloseable {
                 connection.abort("the running process belongs to another user; run the new process as that user");
                 return;
             }
-            JsonNode first = connection.receive(HandoverConnection.WAKE, HandoverConnection.HELLO, ANSWER);
+            JsonNode first = connection.receive(
+                    List.of(HandoverConnection.HELLO, HandoverConnection.WAKE, HandoverConnection.SERVING), ANSWER);
+            if (first.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.SERVING)) {
+                connection.send(process.isStopping() ? HandoverConnection.ABORT : HandoverConnection.SERVING);
+                return;
+            }
             if (first.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.WAKE)) {
                 SuccessorProcess.answer(connection, first, process);
                 return;
@@ -224,7 +229,8 @@ public final class HandoverServer implements AutoCloseable {
      */
     private SocketRequest awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
         while (true) {
-            JsonNode request = connection.receive(HandoverConnection.HOLDS, HandoverConnection.SOCKETS, PREPARATION);
+            JsonNode request =
+                    connection.receive(List.of(HandoverConnection.SOCKETS, HandoverConnection.HOLDS), PREPARATION);
             if (request.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.SOCKETS)) {
                 return HandoverConnection.bind(request, SocketRequest.class);
             }

@@ -18,6 +18,9 @@ public interface ReplaceableProcess extends Successor {
      */
     boolean isReady();
 
+    /** Returns whether shutdown has been requested. */
+    boolean isStopping();
+
     /**
      * Returns the applications whose requests are queued during a deploy or startup. Replacing this process is delayed
      * so that it can still forward those requests.

@@ -108,6 +108,18 @@ public final class RunningProcess implements AutoCloseable {
         }
     }
 
+    /** Returns whether a load balancer of this user runs with a state directory and is not stopping. Blocks briefly. */
+    public static boolean isServing(StateDirectory state) {
+        Path socket = state.below(HandoverServer.DIRECTORY).path().resolve(HandoverServer.SOCKET);
+        try (var connection = new HandoverConnection(SocketChannel.open(UnixDomainSocketAddress.of(socket)))) {
+            connection.send(HandoverConnection.SERVING);
+            connection.receive(HandoverConnection.SERVING, ANSWER);
+            return true;
+        } catch (IOException | HandoverException e) {
+            return false;
+        }
+    }
+
     private static boolean isFree(StateDirectory directory) {
         if (!Files.isDirectory(directory.path())) {
             return true;

@@ -81,6 +81,11 @@ class HandoverTest {
         }
 
         @Override
+        public boolean isStopping() {
+            return false;
+        }
+
+        @Override
         public boolean isReady() {
             return true;
         }

@@ -3,6 +3,7 @@ package io.scrimplb.app.acme.order;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.ProblemCode;
 
 /** The problems of automatic certificates. */
@@ -62,7 +63,8 @@ public enum AcmeProblem implements ProblemCode {
             "{machine} cannot share automatic certificates",
             "The automatic certificates are not sent to {members},"
                     + " because the acme settings there are missing or different.",
-            "Give all load balancers the same acme settings, for example with 'scrimp lb --acme EMAIL'."));
+            "Give all load balancers the same acme settings. Where they are missing, "
+                    + Installation.CURRENT.flagAdvice("--acme EMAIL") + "."));
 
     private final Definition definition;
 

@@ -4,7 +4,9 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -16,9 +18,11 @@ final class ContainerApplications implements ApplicationSource {
     private static final Logger log = LoggerFactory.getLogger(ContainerApplications.class);
 
     private final ContainerWatcher watcher;
+    private final Optional<Path> configurationFile;
     private volatile List<Application> current = List.of();
 
-    ContainerApplications(ContainerWatcher watcher) {
+    ContainerApplications(ContainerWatcher watcher, Optional<Path> configurationFile) {
+        this.configurationFile = configurationFile;
         this.watcher = watcher;
     }
 
@@ -33,8 +37,16 @@ final class ContainerApplications implements ApplicationSource {
                 + " this machine");
         watcher.start((applications, problems) -> {
             current = applications;
-            consumer.accept(new Contents(applications, problems));
+            consumer.accept(new Contents(
+                    applications, problems.stream().map(this::withFile).toList()));
         });
+    }
+
+    /** Makes a hint name the configuration file that is in use, because a second file would be ignored. */
+    private Problem withFile(Problem problem) {
+        return configurationFile
+                .map(file -> problem.withArgument("file", file.toAbsolutePath().toString()))
+                .orElse(problem);
     }
 
     @Override

@@ -101,7 +101,7 @@ public final class HostedApplications {
         sources.add(configured);
 
         if (containers.isPresent()) {
-            sources.add(new ContainerApplications(containers.get()));
+            sources.add(new ContainerApplications(containers.get(), loaded.file()));
         }
 
         var offered = new OfferedApplications(

@@ -14,8 +14,10 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.application.ApplicationFile;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.DocumentEditor;
 import io.scrimplb.io.Json;
@@ -69,7 +71,13 @@ public final class LocalApplicationResources {
      *
      * @param keys the parsed settings of the named application; empty if the file is invalid
      */
-    public record Definition(String name, String definedIn, String text, Optional<JsonNode> keys, String revision) {}
+    public record Definition(
+            String name,
+            String definedIn,
+            String text,
+            Optional<JsonNode> keys,
+            String revision,
+            List<String> errors) {}
 
     /**
      * A request to add an application or update the specified parts of it.
@@ -125,13 +133,11 @@ public final class LocalApplicationResources {
     private Reply list() {
         List<Listed> all = new ArrayList<>();
         changes.defined().forEach((name, defined) -> {
-            List<ApplicationFlag> endpoints =
-                    defined.endpoints().stream().map(ApplicationFlag::of).toList();
-            List<String> targets = endpoints.stream()
-                    .map(ApplicationFlag::target)
+            List<String> targets = defined.endpoints().stream()
+                    .map(LocalApplicationResources::target)
                     .filter(target -> !target.isEmpty())
                     .toList();
-            ApplicationFlag first = endpoints.get(0);
+            ApplicationFlag first = ApplicationFlag.of(defined.endpoints().get(0));
             all.add(new Listed(
                     name,
                     first.text(),
@@ -141,6 +147,11 @@ public final class LocalApplicationResources {
                     defined.editable()));
         });
         return Reply.jsonLine(200, new Listing(all));
+    }
+
+    private static String target(Application endpoint) {
+        boolean inContainer = endpoint.hasPort() && (endpoint.namesContainer() || endpoint.isContainer());
+        return ApplicationFlag.of(endpoint).target() + (inContainer ? ":" + endpoint.applicationPort() : "");
     }
 
     /**
@@ -159,7 +170,8 @@ public final class LocalApplicationResources {
                                 stored.key().toString(),
                                 DocumentEditor.yaml(stored.content()),
                                 Optional.of(stored.content()),
-                                stored.revision()));
+                                stored.revision(),
+                                List.of()));
             }
             ApplicationFile file =
                     changes.fileToEdit(name, request.caller().isAtSocket()).orElse(null);
@@ -167,7 +179,14 @@ public final class LocalApplicationResources {
                 return UNKNOWN;
             }
             return Reply.json(
-                    200, new Definition(name, file.path().toString(), file.text(), file.keys(name), file.revision()));
+                    200,
+                    new Definition(
+                            name,
+                            file.path().toString(),
+                            file.text(),
+                            file.keys(name),
+                            file.revision(),
+                            file.errors().stream().map(Problem::toString).toList()));
         });
     }
 

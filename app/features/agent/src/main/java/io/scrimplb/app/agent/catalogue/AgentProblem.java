@@ -3,6 +3,7 @@ package io.scrimplb.app.agent.catalogue;
 import static io.scrimplb.app.model.problem.ProblemCode.error;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -13,7 +14,7 @@ public enum AgentProblem implements ProblemCode {
             Subject.APPLICATION_FILE,
             "A file in apps.d on {machine} is broken",
             "{errors}.",
-            "Correct the file. It is reloaded automatically.")),
+            "Correct this, and check the result with 'scrimp status'.")),
     APPLICATION_FILE_WARNING(
             warning(Subject.APPLICATION_FILE, "A file in apps.d on {machine} needs attention", "{warning}.", "")),
     APPLICATION_FILE_MISSING(error(
@@ -26,7 +27,7 @@ public enum AgentProblem implements ProblemCode {
             "scrimp add",
             "An application on {machine} is not served",
             "The applications that were created with 'scrimp add' cannot be read: {error}.",
-            "Check the permissions of the state directory.")),
+            "Check that no other process uses the state directory, and that its permissions are right.")),
     APPLICATION_FILE_LEFT_BEHIND(error(
             Subject.APPLICATION_FILE,
             "An application on {machine} is not served",
@@ -105,7 +106,8 @@ public enum AgentProblem implements ProblemCode {
             "docker",
             "A container on {machine} is not served",
             "The container {container} of {application} cannot be found, because Docker support is off.",
-            "Start Scrimp LB with --docker, as in 'scrimp lb --docker'.")),
+            "On a load balancer, " + Installation.CURRENT.flagAdvice("--docker")
+                    + ". On a backend, start 'scrimp backend' again with --docker.")),
     CONTAINER_UNHEALTHY(error(
             "docker",
             "A container on {machine} is not served",
@@ -143,12 +145,12 @@ public enum AgentProblem implements ProblemCode {
             "A container on {machine} was refused",
             "The container {container} is not served: {reason}.",
             "Correct the labels and recreate the container.")),
-    CONTAINER_MIDDLEWARE_UNMAPPED(
-            error(
-                    "docker",
-                    "A container on {machine} was refused",
-                    "The container {container} is not served, because its middleware {middleware} has no translation: {reason}.",
-                    "In that machine's configuration file, add this entry to docker.middlewares: {advice} Then restart Scrimp LB.")),
+    CONTAINER_MIDDLEWARE_UNMAPPED(error(
+            "docker",
+            "A container on {machine} was refused",
+            "The container {container} is not served, because its middleware {middleware} has no translation: {reason}.",
+            "On that machine, add this to {file}, merging it with keys of the same name: {advice} Then restart Scrimp LB; "
+                    + Installation.CURRENT.restartAdvice() + ".")),
     CONTAINER_UNCONFIRMED(error(
             "docker",
             "A container on {machine} is waiting for confirmation",

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -92,13 +93,12 @@ final class AddOptions {
     }
 
     /**
-     * Translates the command-line options into application settings. Returns only the top-level keys that change, each
-     * with its complete new value or null. May prompt for passwords.
+     * Applies the options to an application's keys. May prompt for passwords.
      *
      * @param present the application's current settings; a missing node for a new application
      * @throws CommandFailure if an option is malformed, or does not fit the application
      */
-    ObjectNode settings(ApplicationFlag flag, JsonNode present) throws IOException {
+    KeyChanges apply(ApplicationFlag flag, JsonNode present) throws IOException {
 
         KeyChanges keys = new KeyChanges(present);
         for (String key : unset.get()) {
@@ -116,12 +116,21 @@ final class AddOptions {
         }
         container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
         applyEverydayFlags(keys);
-        return keys.changes();
+        return keys;
+    }
+
+    /** Describes each list to which the options have added, after {@link #apply}. */
+    List<String> resultingLists(KeyChanges keys) {
+        return Map.of("allow", networks, "password", users, "header", headers).entrySet().stream()
+                .filter(option -> !option.getValue().get().isEmpty())
+                .map(option -> option.getKey() + " now lists " + String.join(", ", keys.entries(option.getKey())))
+                .sorted()
+                .toList();
     }
 
     private void applyEverydayFlags(KeyChanges keys) throws IOException {
         if (!networks.get().isEmpty()) {
-            keys.setAllow(networks.get().stream()
+            keys.addAllowed(networks.get().stream()
                     .flatMap(value -> Stream.of(value.split(",", -1)))
                     .map(String::strip)
                     .toList());

@@ -1,7 +1,6 @@
 package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
 import io.scrimplb.app.agent.api.LocalApplicationResources.AddRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
@@ -65,9 +64,9 @@ public record ApplicationCommands(CommandContext context) {
                 "           scrimp add wiki=8082,example.com/wiki --strip-prefix",
                 "           scrimp add www=www.example.com --redirect https://example.com",
                 "",
-                "The application is saved as a file in apps.d. If it already exists, only the",
-                "given settings change. A route that another application has is refused.",
-                "Then its target, DNS and certificate are checked. Exits with 0 if it was saved.");
+                "Saves a file in apps.d (exit code 0), then checks target, DNS and certificate.",
+                "Only the given settings change. --allow, --password and --header add to their",
+                "lists. To replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
@@ -83,15 +82,16 @@ public record ApplicationCommands(CommandContext context) {
                         "this machine has no application " + name + "; to create it, specify " + name
                                 + "=PORT,DOMAIN. 'scrimp show' lists the existing applications");
             }
-            ObjectNode settings =
-                    options.settings(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
-            var request = new AddRequest(flag.text(), Optional.of(settings), present.map(Definition::revision));
+            KeyChanges keys =
+                    options.apply(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
+            var request = new AddRequest(flag.text(), Optional.of(keys.changes()), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
             AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, body(request));
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
             printSaved(process, name, reply);
+            printNotes(options.resultingLists(keys));
             return ExitCode.OK;
         });
     }
@@ -163,6 +163,12 @@ public record ApplicationCommands(CommandContext context) {
         }
         // Avoid reply.json(), which sanitizes strings for terminal output. The file's text must be preserved exactly.
         return reply.ok() ? Optional.of(ProcessApi.bind(Json.parse(reply.body()), Definition.class)) : Optional.empty();
+    }
+
+    /** Returns the errors in an application's file, as far as this user may read the file. */
+    static List<String> fileErrors(AdminClient process, String name) throws IOException {
+        AdminClient.Reply reply = send(process, "GET", path(name), "");
+        return reply.ok() ? ProcessApi.bind(reply.json(), Definition.class).errors() : List.of();
     }
 
     private static String path(String name) {

@@ -41,7 +41,7 @@ public record ConfirmCommand(CommandContext context) {
             context.out()
                     .println(
                             found
-                                    ? "Confirmed. From now on, containers with Traefik's labels are served without asking."
+                                    ? "Confirmed, also for future containers. Each is served once its port has answered; see 'scrimp status'."
                                     : "No container is waiting for confirmation.");
             return ExitCode.OK;
         });

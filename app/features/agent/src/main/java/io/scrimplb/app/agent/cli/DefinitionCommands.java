@@ -21,6 +21,7 @@ import io.scrimplb.app.routing.api.EffectiveConfigResources.Definitions;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Place;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Settings;
 import io.scrimplb.io.Json;
+import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -53,6 +54,9 @@ public record DefinitionCommands(CommandContext context) {
         return CommandSpecs.runs(spec, () -> {
             ProcessSearch search = ApplicationCommands.search(context, flags);
             Map<String, Definition> all = definitions(search);
+            if (named.get().isPresent()) {
+                reportFileErrors(search, named.get().get(), all);
+            }
             Optional<Definition> chosen =
                     named.get().map(name -> Optional.ofNullable(all.get(name)).orElseThrow(() -> unknown(name, all)));
             if (json.getAsBoolean()) {
@@ -69,6 +73,17 @@ public record DefinitionCommands(CommandContext context) {
             }
             return ExitCode.OK;
         });
+    }
+
+    private void reportFileErrors(ProcessSearch search, String name, Map<String, Definition> all) throws IOException {
+        for (AdminClient process : search.all()) {
+            List<String> errors = ApplicationCommands.fileErrors(process, name);
+            errors.forEach(context.err()::println);
+            if (!errors.isEmpty() && !all.containsKey(name)) {
+                throw new CommandFailure(
+                        ExitCode.CONFIGURATION, name + " is not served; correct its file with: scrimp edit " + name);
+            }
+        }
     }
 
     private void printSettings(ProcessApi process, Definition definition, boolean withDefaults) {

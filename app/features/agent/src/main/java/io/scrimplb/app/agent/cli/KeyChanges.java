@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Changes the keys of one application for {@code scrimp add}. If the application has an entry of {@code filters} that
@@ -75,8 +76,27 @@ final class KeyChanges {
         removeFilters(entry -> entry.size() == 1 && entry.has("respond"));
     }
 
-    void setAllow(List<String> networks) {
-        networks.forEach(filterFor("allow").orElse(keys).putArray("allow")::add);
+    void addAllowed(List<String> networks) {
+        ObjectNode owner = filterFor("allow").orElse(keys);
+        List<String> all = Stream.concat(texts(owner.path("allow")), networks.stream())
+                .distinct()
+                .toList();
+        all.forEach(owner.putArray("allow")::add);
+    }
+
+    /** Returns the networks of {@code allow}, the users of {@code password} or the names of {@code header}. */
+    List<String> entries(String key) {
+        JsonNode value =
+                filterFor(key).map(entry -> entry.at(IN_FILTER.get(key))).orElse(keys.path(key));
+        return value.isObject()
+                ? value.propertyStream().map(Map.Entry::getKey).toList()
+                : texts(value)
+                        .map(line -> key.equals("allow") ? line : line.split(":", 2)[0])
+                        .toList();
+    }
+
+    private static Stream<String> texts(JsonNode oneOrList) {
+        return (oneOrList.isTextual() ? Stream.of(oneOrList) : oneOrList.valueStream()).map(JsonNode::asText);
     }
 
     void setPassword(String user, String hash) {

@@ -38,7 +38,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
             return problem;
         }
         String name = problem.argument("middleware");
-        return problem.withArgument("advice", QuotedText.printable(TextNode.valueOf(name) + ": " + replacement(name)));
+        return problem.withArgument("advice", QuotedText.printable(replacement(name)));
     }
 
     private String replacement(String name) {
@@ -48,31 +48,37 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         all.ignore(kind, "true");
         return switch (all.left().isEmpty() ? kind : "") {
             case "forwardauth" -> forwardAuth(name, options);
-            case "errors", "retry", "circuitbreaker", "contenttype" -> "[]";
-            case "compress" -> json("[{'compress': true}]");
+            case "errors", "retry", "circuitbreaker", "contenttype" -> mapping(name, "[]");
+            case "compress" -> mapping(name, json("[{'compress': true}]"));
             case "buffering" ->
-                positive(options, "maxrequestbodybytes")
-                        .map(bytes -> json("[{'body-bytes': %s}]").formatted(bytes))
-                        .orElse("[]");
+                mapping(
+                        name,
+                        positive(options, "maxrequestbodybytes")
+                                .map(bytes -> json("[{'body-bytes': %s}]").formatted(bytes))
+                                .orElse("[]"));
             case "ratelimit" ->
-                positive(options, "average")
-                        .map(average -> json("[{'rate-limit': {'requests': %s, 'per': '%s', 'burst': %s}}]")
-                                .formatted(
-                                        average,
-                                        options.text("period").orElse("1").replaceFirst("[0-9]$", "$0s"),
-                                        positive(options, "burst").orElse(average)))
-                        .orElse("[]");
-            case "basicauth", "digestauth" -> template("'auth': {'users': {'NAME': 'HASH'}}");
-            case "ipallowlist", "ipwhitelist" -> template("'allow': ['ADDRESS/BITS']");
-            case "headers" -> template("'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
+                mapping(
+                        name,
+                        positive(options, "average")
+                                .map(average -> json("[{'rate-limit': {'requests': %s, 'per': '%s', 'burst': %s}}]")
+                                        .formatted(
+                                                average,
+                                                options.text("period")
+                                                        .orElse("1")
+                                                        .replaceFirst("[0-9]$", "$0s"),
+                                                positive(options, "burst").orElse(average)))
+                                .orElse("[]"));
+            case "basicauth", "digestauth" -> template(name, "'auth': {'users': {'NAME': 'HASH'}}");
+            case "ipallowlist", "ipwhitelist" -> template(name, "'allow': ['ADDRESS/BITS']");
+            case "headers" -> template(name, "'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
             case "redirectregex", "redirectscheme" ->
-                template("'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
+                template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
                         + " If it only redirects to HTTPS, write [].";
             case "addprefix", "replacepath", "replacepathregex", "stripprefix", "stripprefixregex" ->
-                template("'rewrite': {'path': 'PATH'}");
+                template(name, "'rewrite': {'path': 'PATH'}");
             default ->
-                json(
-                        "[{'auth': {'login': 'sso'}}] if it asks for a login, which you define in logins. For an allow list, write"
+                mapping(name, json("[{'auth': {'login': 'sso'}}]"))
+                        + json(" That fits if it asks for a login, which you define in logins. For an allow list, write"
                                 + " [{'allow': ['192.0.2.0/24']}]. If it restricts nothing, write [].");
         };
     }
@@ -115,7 +121,8 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         String callback = shown && TRAEFIK_FORWARD_AUTH_PORT.equals(address.group("port"))
                 ? json(", {'when': {'exact-paths': '/_oauth'}, " + auth + "}")
                 : "";
-        return "[{" + auth + "}" + callback + "] On each load balancer, add this entry to the list logins: " + login
+        return mapping(middleware, "[{" + auth + "}" + callback + "]")
+                + json(" On each load balancer, also add: 'logins': [") + login + "]"
                 + (application.isPresent()
                         ? ""
                         : " If only containers can reach that URL, publish its port and use that address.");
@@ -149,8 +156,12 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
         return options.text(name).filter(number -> number.matches("[1-9][0-9]*"));
     }
 
-    private static String template(String filter) {
-        return json("[{" + filter + "}] Replace the words in capitals.");
+    private static String template(String middleware, String filter) {
+        return mapping(middleware, json("[{" + filter + "}]")) + " Replace the words in capitals.";
+    }
+
+    private static String mapping(String middleware, String filters) {
+        return json("'docker': {'middlewares': {%s: %s}}").formatted(TextNode.valueOf(middleware), filters);
     }
 
     private static String json(String singleQuoted) {

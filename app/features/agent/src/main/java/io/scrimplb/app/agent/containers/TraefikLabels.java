@@ -8,6 +8,7 @@ import io.scrimplb.app.agent.containers.TraefikDefinitions.Definition;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
@@ -239,6 +240,7 @@ final class TraefikLabels {
     List<Problem> unmapped() {
         return unmapped.entrySet().stream()
                 .map(middleware -> AgentProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
+                        arg("file", Installation.CURRENT.configurationFile()),
                         arg("container", QuotedText.printable(container.name())),
                         arg("middleware", QuotedText.printable(middleware.getKey())),
                         arg("reason", QuotedText.printable(middleware.getValue())),

@@ -344,11 +344,12 @@ final class TraefikLabelsTest {
     }
 
     private void configure(String keys) throws Exception {
+        load("docker: {labels: traefik, " + keys + "}");
+    }
+
+    private void load(String text) throws Exception {
         var loading = new Loading.Factory(new ConfigSchema(List.of(new DockerSchema())));
-        ScrimpConfig config = loading.text(
-                        state, "scrimp.yaml", "load-balancer-config: {docker: {labels: traefik, " + keys + "}}")
-                .load()
-                .config();
+        ScrimpConfig config = loading.text(state, "scrimp.yaml", text).load().config();
         table = new ContainerTable(DockerConfig.of(config).orElseThrow(), new TraefikConfirmation());
     }
 
@@ -423,7 +424,7 @@ final class TraefikLabelsTest {
         run("web", USER + labels);
         assertThat(advice()).contains(words);
 
-        configure("middlewares: {" + advice().replaceFirst(" On each .*", "") + "}");
+        load(advice().replaceFirst(" On each .*", "").replaceFirst("\\{", "{labels: traefik, "));
         run("web", USER + labels);
 
         assertThat(routes()).hasSize(1);

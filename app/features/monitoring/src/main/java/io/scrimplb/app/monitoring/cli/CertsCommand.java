@@ -8,6 +8,7 @@ import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.routing.status.CertificateEntry;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -39,7 +40,9 @@ public record CertsCommand(CommandContext context) {
 
     private void print(List<CertificateEntry> certificates) {
         if (certificates.isEmpty()) {
-            context.out().println("There are no certificates. To get them, run 'scrimp lb' with --acme EMAIL.");
+            context.out()
+                    .println("There are no certificates. To get them, "
+                            + Installation.CURRENT.flagAdvice("--acme EMAIL") + ".");
             return;
         }
         TextTable table = new TextTable("HOSTS", "SOURCE", "EXPIRES", "STATE");

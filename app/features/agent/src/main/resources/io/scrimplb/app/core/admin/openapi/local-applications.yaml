@@ -63,6 +63,7 @@ paths:
                   defined-in: {type: string, description: The path of the file}
                   text: {type: string, description: "The whole file, which may define other applications too"}
                   keys: {type: object, description: "The keys of this application, with all values as strings. Absent if the file is invalid"}
+                  errors: {type: array, items: {type: string}, description: The errors in the file}
                   revision: {type: string}
         default: {$ref: "#/components/responses/Error"}
     put:
