@@ -661,7 +661,7 @@ class ProtectedPathsTest {
 
     /** A limited backend chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
     @ParameterizedTest
-    @CsvSource({"4, 1", "5, 2", "1000, 2"})
+    @CsvSource({"5, 1", "6, 2", "1000, 2"})
     void withManyIndexFilesTheEndpointIsAskedWhichOneAnswers(int names, int requests) throws IOException {
         List<String> indexFiles =
                 IntStream.range(0, names).mapToObj(i -> "index" + i).toList();
