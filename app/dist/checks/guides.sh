@@ -103,8 +103,29 @@ check_vps() {
     "$(on vps curl --silent --output /dev/null --write-out '%{redirect_url}' http://blog.example.com/)"
   check_stranger vps 127.0.0.1
   say "vps.md leads to an answer by HTTPS, and a stranger is refused"
+  check_switching
   shut_down vps
   ip -n internet link delete vps
+}
+
+# Starts again on the machine 'vps', with a stand-in for nginx on port 80.
+check_switching() {
+  local steps last='sudo scrimp doctor'
+  printf '[Service]\nExecStart=python3 -m http.server 80 --directory /srv\n[Install]\nWantedBy=multi-user.target\n' \
+    >"$work/vps/root/etc/systemd/system/nginx.service"
+  quietly on vps sh -ec 'systemctl disable --now scrimplb
+    find /var/lib/scrimplb /etc/scrimplb/apps.d -mindepth 1 -delete
+    cp /usr/share/scrimplb/scrimp.json /etc/scrimplb/
+    systemctl enable --now nginx
+    printf Old >/srv/index.html'
+  await "the old proxy" prints Old get "http://$public/"
+
+  steps=$(commands_of getting-started/switching.md "With the package")
+  has "the trial on port 8080" "$answer" "$(as_admin vps bash -ec "${steps%"$last"*}" 2>&1)"
+  await "an answer by HTTPS after the switch" on vps curl --fail https://blog.example.com/
+  quietly as_admin vps bash -ec "$last${steps##*"$last"}"
+  await "the old proxy after going back" prints Old get "http://$public/"
+  say "switching.md leads from a trial beside the old proxy to HTTPS, and back"
 }
 
 # The router of the VPC gives the load balancer its public address. The private subnet reaches the Internet only
