@@ -13,6 +13,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMismatch;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.membership.AddressRange;
@@ -134,10 +135,12 @@ public final class ConfigWarnings {
 
     /** The reverse needs no warning, because a load balancer uses all the keys of a backend. */
     private void checkUnusedOnBackend(Values root, ConfigSchema schema) {
-        schema.keys(Role.LOAD_BALANCER).stream()
-                .filter(key -> root.has(key) && !OriginalSections.PER_ROLE.contains(key.name()))
-                .forEach(key ->
-                        warnings.add(key.name() + " has no effect on a backend; it is a setting of the load balancer"));
+        root.written(schema.keys(Role.LOAD_BALANCER)).entries().forEach((key, entry) -> {
+            // Both roles may share one environment.
+            if (entry.value().origin() instanceof ValueOrigin.InFile && !OriginalSections.PER_ROLE.contains(key)) {
+                warnings.add(key + " has no effect on a backend; it is a setting of the load balancer");
+            }
+        });
     }
 
     private void checkUnused(Values loadBalancer) {
