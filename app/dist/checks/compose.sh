@@ -131,6 +131,9 @@ check_compose_sites() {
 
   quietly on server docker run --detach --name stray --label scrimp.domains=stray.example.com nginx
   await "the name of the missing network" compose_prints "Add web to the 'networks'" 'scrimp status'
+  quietly type_on server 'docker compose restart lb'
+  await "the hint after a start" compose_prints "Add web to the 'networks'" 'scrimp status'
+  [[ $(on server docker logs scrimp-lb-1 2>&1) != *'Publish its port'* ]] || fail "the log advises publishing a port"
   quietly on server docker network connect web stray
   await "the attached container" site_answers 'Hello 200' stray.example.com
 
@@ -144,7 +147,10 @@ check_compose_sites() {
 
   in_network server python3 "$checks/compose.py" serve 172.17.0.1 3000 2>/dev/null &
   quietly compose_prints 'write host.docker.internal:3000' 'scrimp add wiki=3000,wiki.example.com'
+  quietly compose_prints 'volumes: ["/srv/site:/srv/site:ro"]' 'scrimp add site=/srv/site,site.example.com'
+  quietly compose_prints 'ports: ["8500:8500"]' 'scrimp add db=blog:80/tcp@8500'
   follow_compose 'Serve a port'
+  has "the note on DNS" "public address: wiki.example.com ($public)" "$(cat "$work/server/output")"
   await "the port of the host" site_answers '203.0.113.1 200' wiki.example.com
   quietly type_on server "docker compose exec lb nano --version
     scrimp add echo=host.docker.internal:3000,typo.example.com
@@ -199,8 +205,12 @@ check_compose_backup() {
   local certificate=(wiki.example.com --output /dev/null --write-out '%{certs} %{http_code}') before
   before=$(ask_site "${certificate[@]}")
   follow_compose 'Back up'
+  quietly compose_prints "inside the container; for a file on the host, use: $(commands_of $compose_guide 'Back up')" \
+    'scrimp backup /tmp/x.zip'
   quietly compose_prints "'docker compose stop lb'" 'scrimp restore - <scrimp.zip'
   quietly type_on server 'docker compose rm --stop --force lb; docker volume rm scrimp_data'
+  # A backup that fails must leave the previous one for the restore.
+  quietly compose_prints 'is not running' "$(commands_of $compose_guide 'Back up')"
   follow_compose Restore
   await "the certificate and the password from the backup" site_answers "$before" "${certificate[@]}"
   say "a backup restores a lost volume"

@@ -43,7 +43,8 @@ record BackupCommands(CommandContext context) {
     /** The file name that stands for standard output or input. */
     private static final Path STANDARD_STREAM = Path.of("-");
 
-    private static final String BACKUP_IN_IMAGE = Installation.pipedInContainer() + " backup - >scrimp.zip";
+    private static final String BACKUP_IN_IMAGE =
+            "(umask 077; " + Installation.pipedInContainer() + " backup - >new.zip && mv new.zip scrimp.zip)";
     private static final String RESTORE_IN_IMAGE = Installation.pipedInNewContainer() + " restore - <scrimp.zip";
 
     CommandSpec backup() {
@@ -52,7 +53,7 @@ record BackupCommands(CommandContext context) {
                 "Saves the configuration and the state of this machine in one file.",
                 "",
                 "Examples:  sudo scrimp backup scrimp.zip",
-                "           " + BACKUP_IN_IMAGE,
+                "           " + BACKUP_IN_IMAGE.replace(" backup ", " \\\n             backup "),
                 "",
                 "You do not need to stop the processes. The file contains the cluster secret and",
                 "your private keys, so it is readable only by you. Keep it safe.");
@@ -104,6 +105,10 @@ record BackupCommands(CommandContext context) {
                 certificates
                         .getOrDefault(false, List.of())
                         .forEach(path -> report.println("  " + QuotedText.printable(path.toString())));
+                if (!streams && Installation.CURRENT == Installation.IMAGE) {
+                    report.println("note: " + archive + " is inside the container; for a file on the host, use: "
+                            + BACKUP_IN_IMAGE);
+                }
                 return ExitCode.OK;
             } catch (IOException e) {
                 throw failure("nothing was saved", e, BACKUP_IN_IMAGE);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.problem;
 
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -83,6 +84,24 @@ public enum Installation {
         };
     }
 
+    /** Says how to make a missing or unreadable directory available to the running process. */
+    public String directoryAdvice(Path directory) {
+        if (this != IMAGE) {
+            return "create it, or make it readable for the user that runs the process";
+        }
+        String volume = directory + ":" + directory + ":ro";
+        return "make it readable by everybody, and mount it: "
+                + (CONTAINER.isPresent()
+                        ? "add '-v " + volume + "' to 'docker run'"
+                        : overrideAdvice("volumes", volume));
+    }
+
+    /** Says how to add an item to a list of the Compose service, such as {@code ports}. */
+    public static String overrideAdvice(String key, String item) {
+        return "add '" + key + ": [\"" + item
+                + "\"]' to the service lb in compose.override.yaml, and run 'docker compose up -d'";
+    }
+
     /** Says how to raise the limit on open files. */
     public String openFilesAdvice(long needed) {
         return switch (this) {
@@ -97,7 +116,7 @@ public enum Installation {
 
     /** Returns the beginning of a command that runs without a terminal in the running container. */
     public static String pipedInContainer() {
-        return docker(CONTAINER.isPresent() ? "exec" : "exec -T") + " scrimp";
+        return docker(CONTAINER.isPresent() ? "exec" : "-p scrimp exec -T") + " scrimp";
     }
 
     /** Returns the beginning of a command that runs without a terminal on the volumes of the stopped container. */

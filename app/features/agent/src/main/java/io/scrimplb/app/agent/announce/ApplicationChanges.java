@@ -14,6 +14,7 @@ import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
@@ -432,7 +433,7 @@ public final class ApplicationChanges implements MembershipEvents {
                     + (HiddenHomes.contain(path)
                             ? "this service cannot see home directories, so move the directory elsewhere,"
                                     + " such as to /srv"
-                            : "create it, or make it readable for the user that runs the process"));
+                            : Installation.CURRENT.directoryAdvice(path)));
         }
         return exposure(path);
     }

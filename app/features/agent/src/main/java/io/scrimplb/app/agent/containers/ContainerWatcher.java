@@ -541,8 +541,13 @@ public final class ContainerWatcher implements AutoCloseable {
             table.remove(id, Instant.now());
         } else if (current) {
             table.put(description.get().container(), description.get().image(), Instant.now());
+            table.setOwnNetwork(networks().ownNetwork(table.containers()).map(Container.Network::name));
         }
         update();
+    }
+
+    private ContainerNetworks networks() {
+        return new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels);
     }
 
     private void search(Port port) {
@@ -551,9 +556,7 @@ public final class ContainerWatcher implements AutoCloseable {
             update();
             return;
         }
-        var networks = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels);
-        table.setOwnNetwork(networks.ownNetwork(table.containers()).map(Container.Network::name));
-        List<NetworkPath> networkPaths = networks.to(port.container(), port.number(), port.udp(), table.containers());
+        List<NetworkPath> networkPaths = networks().to(port.container(), port.number(), port.udp(), table.containers());
         var unused = (port.udp() ? firstNotClosed(networkPaths) : firstOpen(networkPaths, false))
                 .thenAcceptAsync(
                         found -> {

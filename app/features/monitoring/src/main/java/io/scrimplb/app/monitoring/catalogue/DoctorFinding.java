@@ -175,11 +175,7 @@ public enum DoctorFinding implements ProblemCode {
             "A domain points elsewhere",
             "DNS does not point to a load balancer for {domains}.",
             "Point the record to {address}. Ignore this if the record intentionally points to a proxy.")),
-    DNS_NOT_VERIFIED(unknown(
-            "dns",
-            "DNS cannot be verified for {domains}, because the load balancers know only their private"
-                    + " addresses, not the public ones that the records should point to.",
-            "")),
+    DNS_NOT_VERIFIED(unknown("dns", "Check that DNS points to your server's public address: {domains}.", "")),
     DNS_LOCAL_NOT_VERIFIED(unknown(
             "dns",
             "This machine cannot resolve {domains}, but local names may be known only to your clients.",

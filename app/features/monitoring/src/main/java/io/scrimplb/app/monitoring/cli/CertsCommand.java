@@ -49,11 +49,12 @@ public record CertsCommand(CommandContext context) {
         for (CertificateEntry certificate : certificates) {
             Instant end = certificate.notAfter();
             boolean selfSigned = certificate.source().equals(CertificateSource.SELF_SIGNED.label());
+            String whenIssued = selfSigned ? "not trusted by clients" : "ok";
             table.row(
                     certificate.hosts().isEmpty() ? certificate.name() : String.join(", ", certificate.hosts()),
                     certificate.source(),
                     end == null ? "-" : LocalDate.ofInstant(end, ZoneOffset.UTC).toString(),
-                    certificate.problem().orElse(selfSigned ? "not trusted by clients" : "ok"));
+                    certificate.problem().orElse(end == null ? "not issued yet" : whenIssued));
         }
         table.lines().forEach(context.out()::println);
     }

@@ -94,7 +94,11 @@ final class DomainCheck {
                 (CertificateNames.isLocal(domain) ? local : absent).add(domain);
             } else if (addresses.stream().allMatch(InetAddress::isLoopbackAddress) && !own.containsAll(addresses)) {
                 // Such an entry is usually in /etc/hosts, and hides the public record.
-                (CertificateNames.isLocal(domain) ? right : translated).add(domain);
+                if (CertificateNames.isLocal(domain)) {
+                    right.add(domain);
+                } else {
+                    translated.add(domain + " (loopback on this machine)");
+                }
             } else if (own.containsAll(addresses)) {
                 right.add(domain);
             } else {
