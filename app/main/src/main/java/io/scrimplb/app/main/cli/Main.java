@@ -53,7 +53,19 @@ public final class Main {
         }
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
-        System.exit(new ScrimpProgram(roles.apply(out), System.getenv(), out, err, Main::interactive).run(args));
+        int code = new ScrimpProgram(roles.apply(out), System.getenv(), out, err, Main::interactive).run(args);
+        stopHttpClients();
+        System.exit(code);
+    }
+
+    /**
+     * The JVM delays its exit by at least 300 ms while a thread is in a system call, which prolongs the outage of a
+     * restart. Each HTTP client has such a thread, and Java 17 has no method that closes a client.
+     */
+    private static void stopHttpClients() {
+        Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("HttpClient-"))
+                .forEach(Thread::interrupt);
     }
 
     /** Sets default system properties. Must be called before any library class is loaded. */
