@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.graalvm.nativeimage.ProcessProperties;
 import org.graalvm.nativeimage.RuntimeOptions;
+import org.graalvm.nativeimage.VMRuntime;
 
 /**
  * The entry point of the native executable. It does what the launcher script does for the jar.
@@ -32,6 +33,8 @@ public final class NativeMain {
     private NativeMain() {}
 
     public static void main(String[] args) {
+        // A runtime that parses no options leaves this call to us. Without it, SIGPIPE would end the process.
+        VMRuntime.initialize();
         Map<String, String> environment = System.getenv();
         String plan = environment.getOrDefault(PLAN_VARIABLE, "");
         boolean planned = plan.startsWith(ProcessHandle.current().pid() + " ");
