@@ -97,7 +97,8 @@ check_open_cluster() {
   quietly on server systemctl enable --now scrimplb
   await "an answer of the open cluster" prints Hello get "$site/"
   await "the warning of an open cluster" journal_has server scrimplb "cluster is open"
-  same "ports that others can reach" 80 "$(open_ports)"
+  await "the application whose file the purge has left" prints Hello get "$site:8700/"
+  same "ports that others can reach" "80 8700" "$(open_ports)"
 
   # As debian.md tells it.
   rm "$(config environment)"
