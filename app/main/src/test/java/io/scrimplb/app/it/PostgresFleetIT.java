@@ -106,10 +106,13 @@ class PostgresFleetIT {
         database.allowAlice();
         first.process().term();
         first.process().awaitExit();
-        assertThat(Files.readAllLines(classes))
-                .as("classes of a load balancer with the embedded store")
-                .anyMatch(line -> line.contains("EmbeddedStore"))
-                .noneMatch(line -> line.contains("postgresql.") || line.contains("app.fleet.database."));
+        // Only a JVM loads classes.
+        if (Rig.EXECUTABLE == null) {
+            assertThat(Files.readAllLines(classes))
+                    .as("classes of a load balancer with the embedded store")
+                    .anyMatch(line -> line.contains("EmbeddedStore"))
+                    .noneMatch(line -> line.contains("postgresql.") || line.contains("app.fleet.database."));
+        }
         startAll();
         ways("push", "push", "push");
         for (DatabaseBalancer balancer : all) {

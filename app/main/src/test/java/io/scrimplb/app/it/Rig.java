@@ -48,7 +48,7 @@ final class Rig implements AfterEachCallback {
     private static final List<String> DEFAULT_SIGNALS = whereItRuns("env", "--default-signal=HUP,INT");
 
     /** The absolute path of an executable to test instead of the jar. It gets the JVM options in {@code JAVA_OPTS}. */
-    private static final @Nullable String EXECUTABLE = System.getProperty("scrimp.executable");
+    static final @Nullable String EXECUTABLE = System.getProperty("scrimp.executable");
 
     private final Deque<AutoCloseable> started = new ArrayDeque<>();
     private final List<Scrimp> processes = new ArrayList<>();
