@@ -283,15 +283,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (!initial) {
             return own || ids != null ? null : DropReason.NO_CONNECTION;
         }
-        if (resources
-                .exchanges()
-                .context()
-                .bans()
-                .contains(resources
-                        .exchanges()
-                        .context()
-                        .clientAt(packet.sender())
-                        .getAddress())) {
+        var proxy = resources.exchanges().context();
+        if (proxy.bans().contains(proxy.clientAt(packet.sender()).getAddress())) {
             return DropReason.REFUSED;
         }
         // Start new handshakes only if we can accept more connections. A handshake in progress may continue; the limits

@@ -291,11 +291,11 @@ class ProblemsIT {
                 () -> application("typo", alive, ""));
         application("intranet", alive, "");
         fault(
-                "allow is misplaced",
+                "deny is misplaced",
                 broken,
-                "allow: unknown key",
-                () -> application("intranet", alive, "allow: [10.0.0.0/8]"),
-                () -> application("intranet", alive, "filters: [{allow: [10.0.0.0/8]}]"));
+                "deny: unknown key",
+                () -> application("intranet", alive, "deny: [10.0.0.0/8]"),
+                () -> application("intranet", alive, "filters: [{deny: [10.0.0.0/8]}]"));
         fault(
                 "a key has no effect",
                 "A file in apps.d on web1 needs attention",
@@ -392,7 +392,7 @@ class ProblemsIT {
         fault(
                 "a container has another port",
                 "port is down",
-                "correct the label scrimp.port",
+                "correct its 'port' or the label scrimp.port",
                 () -> container("port", closed, "scrimp.domains"),
                 () -> container("port", alive, "scrimp.domains"));
         container("stopping", alive, "scrimp.domains");
