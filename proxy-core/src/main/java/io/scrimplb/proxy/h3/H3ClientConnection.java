@@ -241,7 +241,8 @@ final class H3ClientConnection extends SweepableHandler
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof QuicPathEvent.Validated path) {
             addresses.add(path.remote().getAddress());
-        } else if (event instanceof QuicPathEvent.New) {
+        } else if (event instanceof QuicPathEvent.New path) {
+            addresses.allowChallenge(path.remote().getAddress());
             if (isBusy() && !interrupted) {
                 interrupted = true;
                 interruptedNanos = loop.now();

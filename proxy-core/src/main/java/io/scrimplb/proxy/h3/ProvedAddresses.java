@@ -13,6 +13,7 @@ final class ProvedAddresses {
     private final AmplificationLimit limit;
     private final QuicChannel connection;
     private final Set<InetAddress> proved = new HashSet<>(2);
+    private boolean challenged;
 
     ProvedAddresses(AmplificationLimit limit, QuicChannel connection) {
         this.limit = limit;
@@ -22,6 +23,17 @@ final class ProvedAddresses {
     void add(InetAddress address) {
         if (connection.isOpen() && proved.size() < H3ClientConnection.MAX_PATHS && proved.add(address)) {
             limit.prove(address);
+        }
+    }
+
+    /**
+     * Lets the validation of a new address begin, although the client has sent too little from there for a padded
+     * challenge (RFC 9000, 8.2.1). This happens once per connection, and the handshake has cost the client more.
+     */
+    void allowChallenge(InetAddress address) {
+        if (!challenged) {
+            challenged = true;
+            limit.received(address, QuicSocket.SENT_DATAGRAM_BYTES / 2);
         }
     }
 
