@@ -627,6 +627,8 @@ class ApplicationCommandsTest {
                 .contains(advice, "still drained");
 
         assertThat(scrimp("drain", "wiki", "--undo")).startsWith("0 ");
+        // The undo reaches the proxy in the background, and add reports what the proxy does.
+        await().until(() -> !scrimp("status").contains("taken out of service"));
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ").doesNotContain(advice);
     }
 
