@@ -628,7 +628,7 @@ class ApplicationCommandsTest {
 
         assertThat(scrimp("drain", "wiki", "--undo")).startsWith("0 ");
         // The undo reaches the proxy in the background, and add reports what the proxy does.
-        await().until(() -> !scrimp("status").contains("taken out of service"));
+        await().until(() -> !scrimp("status").contains("wiki is down"));
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test")).startsWith("0 ").doesNotContain(advice);
     }
 
