@@ -25,8 +25,7 @@ public final class Summary {
 
     /** The lines for the reports of all modules; none if no test ran. Reports from before {@code sinceMillis} do not count. */
     static List<String> of(Path project, long sinceMillis) throws Exception {
-        List<File> reports = filesIn(project.toFile())
-                .flatMap(module -> Stream.concat(Stream.of(module), filesIn(module)))
+        List<File> reports = modulesIn(project.toFile())
                 .flatMap(module -> Stream.of("surefire", "failsafe")
                         .flatMap(plugin -> filesIn(new File(module, "target/" + plugin + "-reports"))))
                 .filter(file -> file.getName().startsWith("TEST-") && file.lastModified() >= sinceMillis)
@@ -82,5 +81,11 @@ public final class Summary {
 
     private static Stream<File> filesIn(File directory) {
         return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of);
+    }
+
+    private static Stream<File> modulesIn(File parent) {
+        return filesIn(parent)
+                .flatMap(module -> Stream.concat(
+                        Stream.of(module), new File(module, "pom.xml").exists() ? modulesIn(module) : Stream.empty()));
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class SummaryTest {
     @Test
     void countsTheTestsOfThisBuildByOutcomeAndReason(@TempDir Path project) throws Exception {
-        for (String reports : new String[] {"a/target/surefire-reports", "b/target/failsafe-reports"}) {
+        for (String reports : new String[] {"a/target/surefire-reports", "b/c/d/target/failsafe-reports"}) {
             Files.writeString(Files.createDirectories(project.resolve(reports)).resolve("TEST-A.xml"), """
                     <testsuite>
                       <testcase/><testcase/><testcase/><testcase><failure/></testcase><testcase><error/></testcase>
@@ -20,6 +20,8 @@ final class SummaryTest {
                         at a.B.c</skipped></testcase>
                     </testsuite>""");
         }
+        Files.createFile(project.resolve("b/pom.xml"));
+        Files.createFile(project.resolve("b/c/pom.xml"));
 
         assertThat(Summary.of(project, 0))
                 .containsExactly(
