@@ -37,7 +37,10 @@ class WildcardsIT {
     void aTokenReachesEveryLoadBalancerAndLeavesTheirDisksWhenItIsRemoved() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer first = start(site, "first");
-        start(site, "second");
+        Site.Balancer second = start(site, "second");
+        // A load balancer that is still joining gets a token only after the change has been acknowledged.
+        Waiting.until(
+                "the second one is ready", () -> second.admin().get("/readyz").status() == 200);
         assertThat(send(first, "PUT", "/*.Example.com", ACCOUNT)).isEqualTo("200 saved on 2 of 2");
         assertThat(file("second")).content().contains(TOKEN);
         assertThat(Files.getPosixFilePermissions(file("second")))

@@ -68,7 +68,7 @@ final class DocumentationTest {
     void everyLinkLeadsToAFileOrHeadingThatExists(Path page) throws IOException {
         assumeModules(FILES, FLEET);
         for (String link : found(LINK, Files.readString(page))) {
-            if (!link.contains("://")) {
+            if (!link.matches("https?://.+")) {
                 String[] parts = link.split("#", 2);
                 Path target = parts[0].isEmpty()
                         ? page

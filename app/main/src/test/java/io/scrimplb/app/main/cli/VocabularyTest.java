@@ -161,12 +161,11 @@ class VocabularyTest {
     }
 
     @Test
-    void theOperatorsOwnApplicationMayUseAnyFreePort() {
+    void theOperatorsOwnApplicationMayUseAnyFreePort() throws IOException {
         int free = RefusingAddress.portForLater();
 
         assertThat(scrimp("add", "raw=" + target + "/tcp@" + free)).contains("" + free);
-        await().ignoreExceptionsInstanceOf(IOException.class)
-                .untilAsserted(() -> assertThat(get(free, "raw", "/")).contains("path=/"));
+        assertThat(get(free, "raw", "/")).contains("path=/");
     }
 
     @Test
