@@ -248,6 +248,7 @@
                   <goal>makeBom</goal>
                 </goals>
                 <configuration>
+                  <includeProvidedScope>false</includeProvidedScope>
                   <projectType>application</projectType>
                   <outputFormat>json</outputFormat>
                   <outputDirectory>${scrimp.output}</outputDirectory>

@@ -42,10 +42,10 @@ import json, sys
 parts = [part for part in json.load(open(sys.argv[1]))["components"] if part["group"] != "io.scrimplb"]
 names = {part["name"] for part in parts}
 assert {"netty-transport", "jgroups", "picocli"} <= names and "assertj-core" not in names, names
-# The file debian/copyright has to name each license.
-named = {"Apache-2.0", "MIT", "MIT-0", "BSD-2-Clause", "BSD-3-Clause"}
+# The file debian/copyright has to name each license. Bouncy Castle's is the MIT License under another name.
+named = {"Apache-2.0", "MIT", "MIT-0", "BSD-2-Clause", "BSD-3-Clause", "Bouncy Castle Licence"}
 for part in parts:
-    assert {each["license"].get("id") for each in part["licenses"]} & named, part["name"]
+    assert {each["license"].get("id") or each["license"]["name"] for each in part["licenses"]} & named, part["name"]
 END
   say "the list of the jar's parts names libraries and licenses"
 }
