@@ -35,7 +35,9 @@ config() { echo "$work/server/root/etc/scrimplb/$1"; }
 settings() { on server sh -c 'cat /etc/scrimplb/scrimp.json; ls -A /etc/scrimplb /etc/scrimplb/apps.d'; }
 
 check_installation() {
-  quietly on server apt-get install -y "/home/admin/${deb##*/}"
+  local output
+  output=$(on server apt-get install -y "/home/admin/${deb##*/}" 2>&1) || fail "the installation: $output"
+  has_no_warning "the installation" "${output#*Setting up scrimplb}"
   same "units after the installation" "inactive disabled inactive disabled" "$(
     for unit in scrimplb scrimplb-backend; do property $unit ActiveState; property $unit UnitFileState; done | xargs)"
   same "open ports after the installation" "" "$(on server ss -Hltun 'sport != 8081')"

@@ -76,7 +76,11 @@ public final class WarmUp implements AutoCloseable {
      */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final int TIMEOUT_MILLIS = 5_000;
+    private static final int REPLACING_TIMEOUT_MILLIS = 5_000;
+
+    /** A throttled machine needs many seconds for its first response, and would be left without a class archive. */
+    private static final int TRAINING_TIMEOUT_MILLIS = 60_000;
+
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final Duration QUIET = Duration.ofMinutes(1);
     private static final String HOST = "localhost";
@@ -90,11 +94,13 @@ public final class WarmUp implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
 
     private final boolean tls;
+    private final int timeoutMillis;
     private final Path directory;
     private final ServerSocket application;
 
-    private WarmUp(boolean tls) throws IOException {
+    private WarmUp(boolean tls, int timeoutMillis) throws IOException {
         this.tls = tls;
+        this.timeoutMillis = timeoutMillis;
         this.directory = Files.createTempDirectory("scrimp-warm-up");
         this.application = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
     }
@@ -151,7 +157,7 @@ public final class WarmUp implements AutoCloseable {
     public static void beforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
         level.set(Level.ERROR, QUIET);
-        try (WarmUp warmUp = new WarmUp(tls)) {
+        try (WarmUp warmUp = new WarmUp(tls, REPLACING_TIMEOUT_MILLIS)) {
             warmUp.run(REQUESTS, Optional.empty());
         } catch (IOException | GeneralSecurityException | ConfigException | StartException | RuntimeException e) {
             log.debug("the warm-up failed", e);
@@ -169,7 +175,7 @@ public final class WarmUp implements AutoCloseable {
      */
     public static void loadClasses(Consumer<Path> commands)
             throws IOException, GeneralSecurityException, ConfigException, StartException {
-        try (WarmUp warmUp = new WarmUp(true)) {
+        try (WarmUp warmUp = new WarmUp(true, TRAINING_TIMEOUT_MILLIS)) {
             warmUp.run(2, Optional.of(commands));
         }
     }
@@ -212,7 +218,7 @@ public final class WarmUp implements AutoCloseable {
                 .put("domains", "announced." + HOST)
                 .put("port", application.getLocalPort());
         try (Backend backend = Backend.start(load(config, Role.BACKEND))) {
-            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
             while (loadBalancer.status().registry().served() < 2 && System.nanoTime() - end < 0) {
                 LockSupport.parkNanos(POLL_NANOS);
             }
@@ -224,21 +230,21 @@ public final class WarmUp implements AutoCloseable {
         }
     }
 
-    private static void ask(Socket server, String path) throws IOException {
+    private void ask(Socket server, String path) throws IOException {
         try (server) {
-            server.setSoTimeout(TIMEOUT_MILLIS);
+            server.setSoTimeout(timeoutMillis);
             String request = "GET " + path + " HTTP/1.1\r\nHost: " + HOST + "\r\nConnection: close\r\n\r\n";
             server.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             server.getInputStream().readAllBytes();
         }
     }
 
-    private static void askByHttp2(SSLSocket server) throws IOException {
+    private void askByHttp2(SSLSocket server) throws IOException {
         try (server) {
             SSLParameters parameters = server.getSSLParameters();
             parameters.setApplicationProtocols(new String[] {"h2"});
             server.setSSLParameters(parameters);
-            server.setSoTimeout(TIMEOUT_MILLIS);
+            server.setSoTimeout(timeoutMillis);
             server.getOutputStream().write(HTTP2_REQUEST.getBytes(StandardCharsets.ISO_8859_1));
             DataInputStream frames = new DataInputStream(server.getInputStream());
             for (int stream = 0; stream == 0; ) {
