@@ -168,13 +168,14 @@ public final class MemberNetwork implements AutoCloseable {
     /**
      * Returns the local addresses to monitor. If such an address disappears, other members can no longer connect.
      *
-     * <p>The set is empty if the port is bound to all addresses. It is also empty on a backend, which does not rely on
-     * incoming connections.
+     * <p>The set is empty if the port is bound to all addresses or to loopback. It is also empty on a backend, which
+     * does not rely on incoming connections.
      */
     private static Set<InetAddress> listenAddresses(MembershipSpec spec) {
-        return spec.role() == Role.BACKEND || spec.bindAddress().isAnyLocalAddress()
+        InetAddress bound = spec.bindAddress();
+        return spec.role() == Role.BACKEND || bound.isAnyLocalAddress() || bound.isLoopbackAddress()
                 ? Set.of()
-                : Set.of(spec.bindAddress());
+                : Set.of(bound);
     }
 
     /**
