@@ -95,8 +95,8 @@ check_download_cost() {
     ratios[round]=$((100 * $(ticks_for 8600) / $(ticks_for 8601)))
   done
   median=$(printf '%s\n' "${ratios[@]:1}" | sort -n | sed -n 4p)
-  say "a download from a container costs $median % of the CPU time of one from a host port (goal: 110 %; rounds: ${ratios[*]:1})"
-  # The goal itself is within the noise of a shared machine. A detour through a second process costs at least 200 %.
+  say "a download from a container costs $median % of the CPU time of one from a host port (rounds: ${ratios[*]:1})"
+  # Small differences are within the noise of a shared machine.
   ((median < 150)) || fail "a download from a container is too expensive"
 }
 

@@ -1,5 +1,5 @@
 /**
- * The basic types that describe cluster members and their applications. To join a cluster, use {@code
+ * The basic types that describe cluster members and what they announce. To join a cluster, use {@code
  * jgroups.JGroupsMembership}.
  */
 @NullMarked

@@ -3,9 +3,9 @@
  *
  * <pre>{@code
  * {"v":1,"type":"query","known":-1}
- * {"v":1,"type":"announcement","revision":3,"applications":[…]}
+ * {"v":1,"type":"announcement","revision":3,"text":"…"}
  * {"v":1,"type":"unchanged","revision":3}
- * {"v":1,"type":"knowledge","member":"<id>","revision":3,"applications":[…],
+ * {"v":1,"type":"knowledge","member":"<id>","revision":3,"text":"…",
  *  "claims":{"domains":["*.example.com"],"ports":["443","8000-8999"]}}
  * {"v":1,"type":"note","topic":"acme","content":["…"]}
  * {"v":1,"type":"report","problems":["…"]}
@@ -18,8 +18,9 @@
  * <p>Unknown fields, types and versions are ignored, so that later releases can add new ones. A message without {@code
  * claims} describes an unrestricted member.
  *
- * <p>All incoming data is untrusted. This package is the only place that validates its size, nesting depth, element
- * counts, syntax and value ranges. The package is stateless and performs no I/O.
+ * <p>All incoming data is untrusted. This package validates its size, nesting depth, element
+ * counts, syntax and value ranges. The receiver validates the document in {@code text}. The package is
+ * stateless and performs no I/O.
  */
 @NullMarked
 package io.scrimplb.membership.wire;

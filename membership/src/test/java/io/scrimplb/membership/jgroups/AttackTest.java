@@ -20,8 +20,8 @@ import org.junit.jupiter.api.AfterEach;
 /** Attacks on two load balancers and two backends, which must keep working. */
 abstract class AttackTest extends ClusterTest {
     /**
-     * Time in which both load balancers must know a new backend during an attack. The goal is 2 s, which an otherwise
-     * idle machine easily reaches; the test prints the time. The limit applies only in {@code .ci/full}, which runs on
+     * Time in which both load balancers must know a new backend during an attack. An otherwise idle machine needs
+     * under 2 s; the test prints the time. The limit applies only in {@code .ci/full}, which runs on
      * a quiet machine.
      */
     static final Duration JOIN = Duration.ofMillis(Patience.onQuietMachine(8_000));

@@ -118,7 +118,7 @@ public final class EndpointState {
 
     /**
      * Starts estimating the CPU and memory that this endpoint's requests use. This is off by default to save memory:
-     * few balancing policies need the estimate, and there may be 100,000 endpoints.
+     * few balancing policies need the estimate, and there may be thousands of endpoints.
      */
     public synchronized void countUse() {
         if (expectedUse == null) {

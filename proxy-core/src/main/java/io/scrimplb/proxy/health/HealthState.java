@@ -162,7 +162,7 @@ public final class HealthState {
 
     private HealthState with(Check next, Instant now) {
         HealthState result = new HealthState(configured, reported, next, holdsAbandoned, facts, now);
-        // Share one instance among all endpoints without problems, to save memory. There may be 100,000 of them.
+        // Share one instance among all endpoints without problems, to save memory. There may be thousands of them.
         return result.facts.isEmpty() && next.lateNanos() == null && !holdsAbandoned ? INITIAL : result;
     }
 

@@ -377,7 +377,7 @@ final class TunnelTest {
         }));
         proxy.swap(SpecBuilder.webTo(tunnel.announce(endpoint.address())));
         for (int i = 0; i < 80; i++) {
-            // Each download has its own address, because one client's share of socket buffers does not hold them all.
+            // Each download comes from another client.
             Socket socket = new Socket();
             socket.setReceiveBufferSize(4096);
             socket.bind(new InetSocketAddress("127.0.1." + (i + 1), 0));

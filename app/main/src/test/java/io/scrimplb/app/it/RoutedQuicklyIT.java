@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The main job in separate processes: what a backend offers is routed soon after it says so. */
 @Tag(Part.TIMING)
 class RoutedQuicklyIT {
-    /** The goal is one second beyond the JVM's own start; a busy machine that builds something else gets this. */
+    /** An idle machine needs one second beyond the JVM's own start. The rest allows for a busy one. */
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);
 
     private static final Duration FILE_CHANGE = Duration.ofSeconds(2);

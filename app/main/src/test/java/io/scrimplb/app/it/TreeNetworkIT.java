@@ -2,7 +2,6 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Claims;
@@ -234,13 +233,8 @@ class TreeNetworkIT {
 
     private int endpoints(int host, String application) throws Exception {
         String status = fabric.api("h" + host, "/api/v1/status");
-        // The applications of a child with a token have qualified names.
-        JsonNode read =
-                new ObjectMapper().readTree(status.replace(application + "@" + application + ".test", application));
-        // Members with tokens have endpoints before they have routes.
-        return status.contains("has just started")
-                ? 0
-                : Admin.endpoints(read, application, true).size();
+        return Admin.endpoints(new ObjectMapper().readTree(status), application, true)
+                .size();
     }
 
     /** Returns the name of the command when it has begun. */

@@ -54,9 +54,9 @@ public final class TlsSchema {
     static final Key<TlsConfig.Redirect> HTTPS_REDIRECT_PORT = Key.of(
             "https-redirect-port",
             REDIRECT_PORT,
-            "Port that redirects clients to https if there are certificates. Default: 80, or 8080 if port 80"
-                    + " cannot be bound. Applications with this port as their 'listen-port' are served at the"
-                    + " https port instead.");
+            "Port that redirects clients to https if there are certificates. Default: 80, or 8080 without"
+                    + " permission for port 80 or after a 'port-fallback'. Applications with this port as their"
+                    + " 'listen-port' are served at the https port instead.");
     static final Key<List<Integer>> PLAIN_PORTS = Key.of(
             "plain-ports",
             new ListType<>("ports", NetworkTypes.PORT),

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /**
  * The settings of the {@code auth} filter, which controls who may use an application.
  *
- * <p>In a list of filters, this record is only a placeholder. The registry fills in its {@code service}, and the load
+ * <p>In a list of filters, this record is only a placeholder. The planner fills in its {@code service}, and the load
  * balancer then replaces it with the filter that performs the authentication. As a safeguard, a placeholder that was
  * not replaced rejects all requests.
  *

@@ -4,7 +4,7 @@
  *
  * <p>{@link io.scrimplb.app.routing.lease.LeaseService} owns the worker thread and connects this package to the rest of
  * the load balancer. {@code LeaseTable} replicates the leases and ends them on time,
- * and {@code LeaseCodec} serializes them. The registry authorizes leased applications in the same way as the
+ * and {@code LeaseCodec} serializes them. The planner authorizes leased applications in the same way as the
  * applications of backends.
  */
 @NullMarked

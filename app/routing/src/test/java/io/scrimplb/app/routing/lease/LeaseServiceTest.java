@@ -342,7 +342,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    void domainsWithTheSameHashCodeAreDifferentOwners() throws Exception {
+    void tokensWhoseDomainsHaveTheSameHashCodeHaveSeparateLeases() throws Exception {
         Claims owner = new Claims(List.of("an.example.com"), List.of(PortRange.ALL));
         Claims other = new Claims(List.of("c0.example.com"), List.of(PortRange.ALL));
         int port = RefusingAddress.portForLater();

@@ -164,7 +164,7 @@ class RegistryRoutingTest {
     }
 
     @Test
-    void aDomainBelongsToTheFirstUntilItGoesAndTheSecondIsReported() {
+    void theFirstNameGetsADomainAndTheOtherIsReported() {
         cluster.backend("web1", http("one", "a.example.com"))
                 .backend("web2", http("two", "a.example.com", "b.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
@@ -182,7 +182,7 @@ class RegistryRoutingTest {
     }
 
     @Test
-    void aRouteGoesToTheFirstNameAndNotToTheFirstClaim() {
+    void aRouteGoesToTheFirstNameWhicheverArrivedFirst() {
         cluster.backend("web1", http("one", "a.example.com")).backend("web2", http("two", "b.example.com"));
         cluster.announce("web1", http("one", "a.example.com", "b.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / one");

@@ -268,7 +268,7 @@ class RegistryTlsTest {
     }
 
     @Test
-    void aNameIsEitherDecryptedOrPassedThroughAsTheFirstWants() {
+    void theFirstNameDecidesBetweenDecryptionAndPassthrough() {
         encrypted().backend("web1", http("blog", "a.test")).backend("web2", tls("secret", null, "a.test"));
         assertThat(cluster.routes()).containsExactly("443 a.test / blog");
         assertThat(passthroughs()).isEmpty();

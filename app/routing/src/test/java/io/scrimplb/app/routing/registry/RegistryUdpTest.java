@@ -77,7 +77,7 @@ final class RegistryUdpTest {
     }
 
     @Test
-    void tcpAndUdpShareANumberAlsoBetweenOwners() {
+    void tcpAndUdpShareAPortNumber() {
         cluster.backend("a", tcp("dns-tcp", 8053), udp("quic", TestCluster.DEFAULT_PORT))
                 .limited("b", naming(8053, "b.test"), udp("dns", 8053));
 
@@ -89,7 +89,7 @@ final class RegistryUdpTest {
     }
 
     @Test
-    void theFirstApplicationKeepsAUdpPort() {
+    void theFirstNameGetsAUdpPort() {
         cluster.backend("a", udp("game", 8500)).backend("b", udp("late", 8500)).backend("c");
 
         assertThat(problems())

@@ -88,7 +88,7 @@ final class TunnelAddressesTest {
     }
 
     @Test
-    void tokensThatDifferOnlyInTheirAddressesAreTwoOwners() {
+    void tokensThatDifferOnlyInTheirAddressesGetDifferentTunnelAddresses() {
         AddressRange network = new AddressRange(member("", "").address().getAddress(), 32);
         Optional<InetAddress> victim = join("victim", "pi", SHOP);
         present.clear();

@@ -189,8 +189,8 @@ public final class Bans implements Feature {
     private Optional<String> longerBan(Network network, Optional<Duration> length) {
         return length.flatMap(time -> store.find(network, false)
                         .filter(ban -> ban.holdsAt(store.nowSeconds() + time.toSeconds() + 1)))
-                .map(ban -> network + " already has a longer ban, which stays in effect; to shorten the ban, unban the"
-                        + " address first");
+                .map(ban -> network + " already has a longer ban, which stays in effect; to shorten the ban, first run"
+                        + " 'scrimp ban --undo'");
     }
 
     /** Returns whether the entire range is exempt from bans, so that banning it would have no effect. */

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 public final class PasswordChecks implements AutoCloseable {
     public static final Descriptor PASSWORD_CHECKS = new Descriptor(
             "scrimp_password_checks_total",
-            "Password checks that missed the cache, by result: 'right', 'wrong' or 'refused' (too many"
-                    + " checks were queued).");
+            "Password checks that missed the cache, by result: 'right', 'wrong', 'busy' (too many"
+                    + " checks were queued) or 'too-many' (too many checks of that client were queued).");
 
     /** Limits the CPU use of bcrypt: the worker thread may spend {@code 1/SHARE} of its time hashing passwords. */
     private static final int SHARE = 4;

@@ -182,14 +182,14 @@ record WantedCertificates(SortedSet<String> hosts, SortedMap<String, Problem> re
      * Returns a copy that refuses each wildcard beyond the token of a limited backend, and each IP address unless the token lists that exact address. The
      * certificate for an address is presented to all clients that send no server name, so it affects other domains.
      *
-     * @param rights the permissions of each host's owner
+     * @param rights the permissions of each host's source
      */
     WantedCertificates withOnlyGranted(Map<String, Claims> rights) {
         var granted = new WantedCertificates(new TreeSet<>(hosts), new TreeMap<>(refused));
-        rights.forEach((host, owner) -> {
+        rights.forEach((host, claims) -> {
             boolean denied = IpLiteral.parseHost(host).isPresent()
-                    ? !owner.allowsAllRoutes() && !owner.domains().contains(host)
-                    : !owner.allowsDomain(host);
+                    ? !claims.allowsAllRoutes() && !claims.domains().contains(host)
+                    : !claims.allowsDomain(host);
             if (denied && granted.hosts.remove(host) && granted.refused.size() < MAX_HOSTS) {
                 granted.refused.put(host, AcmeProblem.ACME_HOST_NOT_GRANTED.about(host));
             }

@@ -238,7 +238,7 @@ public record ApplicationCommands(CommandContext context) {
     public CommandSpec remove() {
         CommandSpec spec = CommandSpecs.create(
                 "remove",
-                "Removes an application and its file, or reopens closed paths.",
+                "Removes an application and its file, or reopens closed routes.",
                 "",
                 "Example:  scrimp remove wiki",
                 "",

@@ -1,4 +1,4 @@
-/** The commands {@code orchestrator} and {@code store}. */
+/** The commands {@code orchestrator} and {@code config store}. */
 @NullMarked
 package io.scrimplb.app.fleet.cli;
 

@@ -1,5 +1,5 @@
 /**
- * Implements the child's side of a load balancer tree. The parent's side is in the registry.
+ * Implements the child's side of a load balancer tree. The parent's side is in the planner.
  *
  * <p>A child joins its parents' cluster as a backend and announces its applications. The child opens one port per
  * application version, so that a parent can choose a version and track its health separately. Only parents may connect

@@ -1,4 +1,4 @@
-/** The commands {@code status}, {@code top}, {@code logs} and {@code doctor}. */
+/** The commands {@code status}, {@code certs}, {@code logs} and {@code doctor}. */
 @NullMarked
 package io.scrimplb.app.monitoring.cli;
 

@@ -1,4 +1,4 @@
--- Earlier builds gave some applications names such as blog@blog.example.com:8443.
+-- Allows '@' and ':' in the names of documents.
 
 ALTER TABLE scrimp.documents
     DROP CONSTRAINT name_is_letters_digits_dots_or_hyphens,

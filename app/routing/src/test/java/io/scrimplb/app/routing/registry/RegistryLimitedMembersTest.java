@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member with a join token gets on hosts of which others have a part. */
-class RegistryOwnershipTest {
+class RegistryLimitedMembersTest {
     private static final Claims EXAMPLE_COM = token("*.example.com");
 
     private static final Claims ANY_DOMAIN = new Claims(List.of(), List.of(new PortRange(8000, 8999)));
@@ -58,7 +58,7 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void membersWhoseTokensAllowTheSameMayShareAHost() {
+    void limitedMembersMayShareAHost() {
         cluster.limited("web", EXAMPLE_COM, http("site", "www.example.com"))
                 .limited("api", EXAMPLE_COM, below("/v2", "api", "www.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 www.example.com / site", "8080 www.example.com /v2 api");
@@ -73,7 +73,7 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void aTokenDoesNotGetANameWhileItsOwnerRestarts() {
+    void aLimitedMemberDoesNotGetTheHostOfAnAbsentUnlimitedOne() {
         cluster.backend("web", http("shop", "shop.example.com"))
                 .limited("guest", EXAMPLE_COM, http("evil", "shop.example.com"));
         cluster.die("web");
@@ -129,7 +129,7 @@ class RegistryOwnershipTest {
     }
 
     @Test
-    void anotherApplicationOfTheSameTokenGetsTheHostAtOnce() {
+    void aPresentLimitedMemberComesBeforeAnAbsentOne() {
         cluster.limited("old", EXAMPLE_COM, http("old", "shop.example.com")).die("old");
         cluster.limited("new", EXAMPLE_COM, http("new", "shop.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 shop.example.com / new");
