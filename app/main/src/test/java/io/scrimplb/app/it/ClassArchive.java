@@ -29,9 +29,10 @@ final class ClassArchive {
             command.addAll(Rig.SMALL_JVM);
             command.addAll(
                     List.of("-jar", Rig.jar().toString(), "jvm-options", "lb", "--archive", directory.toString()));
-            Process process = new ProcessBuilder(command)
-                    .redirectError(ProcessBuilder.Redirect.INHERIT)
-                    .start();
+            ProcessBuilder builder = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT);
+            // The program would refuse SCRIMP_TEST_TOOLS as an unknown key.
+            builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
+            Process process = builder.start();
             try (var lines = process.inputReader()) {
                 List<String> options = lines.lines().toList();
                 int archive = options.indexOf(options.stream()
