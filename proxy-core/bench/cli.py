@@ -30,7 +30,7 @@ import tools
 import tunnel
 import warmup
 from failure import Failure
-from peers import OTHERS, Native, Peer, Scrimp
+from peers import MACHINE_MEMORY_LIMIT, OTHERS, Native, Peer, Scrimp
 from report import report
 from scenarios import BY_NAME, HEADLINE, Scenario
 
@@ -38,7 +38,7 @@ _ROOT = Path(__file__).resolve().parents[2]
 _JAR = _ROOT / "app" / "target" / "scrimp-proxy.jar"
 # The command `all` ends a part that takes longer than this.
 _PART_SECONDS = 900
-_NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "startup")
+_NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "memory", "startup")
 
 # Commands that print one table for all jars. A function with the parameter `others` also gets the other proxies,
 # and one with the parameter `native` gets the native executable.
@@ -105,6 +105,7 @@ def _parser() -> argparse.ArgumentParser:
     calm = add("quiet", "CPU time and memory of a quiet site, from its start", _quiet, _add_part, _add_native, _add_jvm)
     calm.add_argument("--windows", type=_positive, default=6, help="(default %(default)s)")
     calm.add_argument("--seconds", type=_positive, default=30, help="length of a window (default %(default)s)")
+    calm.add_argument("--warmup", type=_positive, default=60, help="seconds of load before the warm row (default %(default)s)")
 
     highest = add("rate", "the highest request rate on one CPU, and its p99", _rate, _add_part, _add_native, _add_jvm)
     highest.add_argument("--rounds", type=_positive, default=5, help="(default %(default)s)")
@@ -116,7 +117,7 @@ def _parser() -> argparse.ArgumentParser:
     first.add_argument("--seconds", type=_positive, default=8, help="of load after each start (default %(default)s)")
     first.add_argument("--ready", action="store_true", help="wait for /readyz instead of the first answer")
 
-    add("memory", "memory of idle processes, and its peak under floods", _memory, _add_part, _add_jvm)
+    add("memory", "memory of idle processes, and its peak under floods", _memory, _add_part, _add_native, _add_jvm)
     for name, (text, _) in _TABLES.items():
         part = add(name, text, _table, _add_part)
         if name in _NATIVE_PARTS:
@@ -199,9 +200,12 @@ def _ours(options: argparse.Namespace) -> list[Scrimp]:
     return [Scrimp(name, jar, java, options.java_options, archives / name, options.memory) for name, jar in _jars(options)]
 
 
+def _native(options: argparse.Namespace) -> list[Native]:
+    return [Native(options.native, options.memory or MACHINE_MEMORY_LIMIT)] if options.native else []
+
+
 def _contestants(options: argparse.Namespace) -> list[Peer]:
-    native = [Native(options.native, options.memory)] if options.native else []
-    return [*_others(options), *_ours(options), *native]
+    return [*_others(options), *_ours(options), *_native(options)]
 
 
 def _digest(file: Path) -> str:
@@ -297,7 +301,7 @@ def _cpu(options: argparse.Namespace) -> None:
 
 def _quiet(options: argparse.Namespace) -> None:
     with _recording(options, _others(options)) as part:
-        part["quiet"] = quiet.measure(_contestants(options), options.windows, options.seconds, _say)
+        part["quiet"] = quiet.measure(_contestants(options), options.windows, options.seconds, options.warmup, _say)
 
 
 def _rate(options: argparse.Namespace) -> None:
@@ -312,7 +316,7 @@ def _warmup(options: argparse.Namespace) -> None:
 
 def _memory(options: argparse.Namespace) -> None:
     with _recording(options, []) as part:
-        part["table"] = memory.table(_ours(options), _say)
+        part["table"] = memory.table([*_ours(options), *_native(options)], _say)
 
 
 def _table(options: argparse.Namespace) -> None:

@@ -16,7 +16,7 @@ import cgroup
 import exchange
 import peers
 from failure import Failure
-from peers import Scrimp
+from peers import Native, Ours
 from process import Process
 from procfs import megabytes
 from report import markdown, memory_cell, title
@@ -31,15 +31,19 @@ _IDLE_CONNECTIONS = 4000
 _SLOW_DOWNLOADS = 1000
 
 
-def _start(stack: ExitStack, stage: Stage, jar: Scrimp, role: str, configuration: dict, group: Path | None) -> Process:
+def _start(stack: ExitStack, stage: Stage, ours: Ours, role: str, configuration: dict, group: Path | None) -> Process:
     home = stage.new_directory()
     file = home / "scrimp.json"
     common = {"bind-address": "127.0.0.1", "admin-address": "127.0.0.1:0", "resolver": "dummy"}
     file.write_text(json.dumps(common | configuration))
-    options = [*peers.packaged_options(jar.java, jar.jar, role, file, jar.archives), *jar.options.split()]
-    command = [jar.java, *options, "-jar", str(jar.jar), role, "-c", str(file)]
+    if isinstance(ours, Native):
+        command, mapped = [str(ours.executable)], [ours.executable]
+    else:
+        options = [*peers.packaged_options(ours.java, ours.jar, role, file, ours.archives), *ours.options.split()]
+        command, mapped = [ours.java, *options, "-jar", str(ours.jar)], [ours.jar, *ours.archives.glob("*.jsa")]
+    command += [role, "-c", str(file)]
     if group:
-        for cached in (jar.jar, *jar.archives.glob("*.jsa")):
+        for cached in mapped:
             cgroup.evict(cached)
         command = cgroup.confine(group, command)
     process = Process(command, stage.cpus.proxy, home / "log", peers.environment({"STATE_DIRECTORY": str(home / "state")}))
@@ -95,14 +99,14 @@ def _hold(stack: ExitStack, port: int, path: str, count: int) -> None:
         list(threads.map(connect, range(count)))
 
 
-def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
+def _measure(stack: ExitStack, stage: Stage, ours: Ours) -> dict[str, str]:
     """Returns the cell of each row."""
     port, plain, cluster, origin_port = stage.ports.free(), stage.ports.free(), stage.ports.free(), stage.endpoints[0]
     domains = [HOST, *(f"site{i}.example.com" for i in range(1, _APPLICATIONS))]
     common = {"listen-port": port, "addresses": [f"127.0.0.1:{origin_port}"]}
     local = [{"name": f"site{i}", "domains": [domain], **common} for i, domain in enumerate(domains)]
     settings = {
-        "limits": {"memory": jar.memory} if jar.memory else {},
+        "limits": {"memory": ours.memory} if ours.memory else {},
         "certificates": [{"chain": str(stage.certificate.chain), "key": str(stage.certificate.key)}],
         "plain-ports": [plain],
         "allowed-listen-ports": [plain],
@@ -110,11 +114,11 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
         "static-backends": local,
     }
     group = cgroup.create(stack, _LIMIT_MB)
-    balancer = _start(stack, stage, jar, "lb", {"port": cluster, "provider": "dummy", **settings}, group)
+    balancer = _start(stack, stage, ours, "lb", {"port": cluster, "provider": "dummy", **settings}, group)
     announced = [{"name": "plain", "domains": [HOST], "listen-port": plain, "port": origin_port}]
     member = {"port": 0, "provider": "manual", "provider-config": {"addresses": [f"127.0.0.1:{cluster}"]}}
-    backend = _start(stack, stage, jar, "backend", member | {"applications": announced}, None)
-    exchange.await_answer(jar.name, balancer, plain)
+    backend = _start(stack, stage, ours, "backend", member | {"applications": announced}, None)
+    exchange.await_answer(ours.name, balancer, plain)
     exchange.get(port, "/small", encrypted=True)
     time.sleep(_SETTLE_SECONDS)
     cells = {
@@ -128,8 +132,8 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
         _hold(clients, port, "/1m", _SLOW_DOWNLOADS)
         stage.load.h2load(BY_NAME["h2"], port, 100, ["--clients=64", "--duration=3"], 3)
     if balancer.ended() or re.search("OutOf(Direct)?MemoryError", balancer.log.read_text("utf-8", "replace")):
-        raise Failure(f"{jar.name} ran out of memory or ended under the floods: {balancer.last_words()}")
-    exchange.await_answer(jar.name, balancer, plain)
+        raise Failure(f"{ours.name} ran out of memory or ended under the floods: {balancer.last_words()}")
+    exchange.await_answer(ours.name, balancer, plain)
     floods = f"{_IDLE_CONNECTIONS:,} idle clients, {_SLOW_DOWNLOADS:,} stalled downloads and an HTTP/2 flood"
     return cells | {
         "Its peak in the first seconds as a site": memory_cell(*site),
@@ -139,14 +143,14 @@ def _measure(stack: ExitStack, stage: Stage, jar: Scrimp) -> dict[str, str]:
     }
 
 
-def table(jars: list[Scrimp], say: Callable[[str], None]) -> str:
-    """Measures each jar once."""
+def table(contestants: list[Ours], say: Callable[[str], None]) -> str:
+    """Measures each contestant once."""
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 65_536), hard))
     columns = []
-    for jar in jars:
-        say(f"memory: {jar.name}")
+    for ours in contestants:
+        say(f"memory: {ours.name}")
         with ExitStack() as stack:
-            columns.append(_measure(stack, Stage(stack), jar))
+            columns.append(_measure(stack, Stage(stack), ours))
     rows = [[row, *(column[row] for column in columns)] for row in columns[0]]
-    return markdown(["Resident MB (of which anonymous)", *(title(jar.name) for jar in jars)], rows)
+    return markdown(["Resident MB (of which anonymous)", *(title(ours.name) for ours in contestants)], rows)

@@ -23,7 +23,7 @@ _NGINX_CONNECTIONS = 2560
 _KEPT = 1024
 _MACHINE_BYTES = 512 << 20
 # The default of limits.memory on a machine of that size.
-_MACHINE_MEMORY_LIMIT = "192m"
+MACHINE_MEMORY_LIMIT = "192m"
 
 
 @dataclass(frozen=True)
@@ -269,10 +269,10 @@ class Native:
     protocols = Scrimp.protocols
 
     executable: Path
-    memory: str | None = None  # limits.memory; None for the default on a machine of 512 MB
+    memory: str = MACHINE_MEMORY_LIMIT  # limits.memory
 
     def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
-        file = _write_configuration(site, self.memory or _MACHINE_MEMORY_LIMIT)
+        file = _write_configuration(site, self.memory)
         return [str(self.executable), "lb", "-c", str(file)], {"STATE_DIRECTORY": str(site.directory / "state")}
 
 

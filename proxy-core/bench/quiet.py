@@ -9,13 +9,19 @@ import origin
 import procfs
 import report
 from failure import Failure
-from peers import Ours, Peer
+from peers import Ours, Peer, Scrimp
 from scenarios import BY_NAME
 from stage import Stage, isolate_network
 
+_WARM_WINDOWS = 2
+_TRAINING_LOAD = 3
 
-def measure(peers: list[Peer], windows: int, seconds: int, say: Callable[[str], None]) -> dict:
-    """Returns the CPU seconds until each proxy's first answer, the windows, and the memory after the last window."""
+
+def measure(peers: list[Peer], windows: int, seconds: int, warmup_seconds: int, say: Callable[[str], None]) -> dict:
+    """Returns the CPU seconds until each proxy's first answer, the windows, and the memory after the last window.
+
+    The jars then serve a busy site for `warmup_seconds`, and further windows show their cost once they are warm.
+    """
     scenario = BY_NAME["quiet"]
     isolate_network()
     with ExitStack() as stack:
@@ -29,9 +35,13 @@ def measure(peers: list[Peer], windows: int, seconds: int, say: Callable[[str], 
                 exchange.await_ready(peer.name, running.process, running.site.admin_port)
         taken = [cpu.take_window(stage, everyone, scenario, seconds, turn) for turn in range(windows)]
         memory = {running.peer.name: procfs.megabytes(running.process.pid) for running in everyone}
+        say("quiet: warming up the jars")
+        jars = [running.port(scenario) for running in everyone if isinstance(running.peer, Scrimp)]
+        stage.load.send_or_fail(BY_NAME["site"], jars * _TRAINING_LOAD, warmup_seconds)
+        warm = [cpu.take_window(stage, everyone, scenario, seconds, turn) for turn in range(_WARM_WINDOWS)]
         # The responses are checked last, because these requests would warm the proxies up.
         for running in everyone:
             exchange.check(running.peer.name, running.port(scenario), "/small", origin.SMALL, True)
-            if report.errors(taken, running.peer.name):
+            if report.errors(taken + warm, running.peer.name):
                 raise Failure(f"requests to {running.peer.name} failed")
-    return {"seconds": seconds, "start": start, "windows": taken, "memory": memory}
+    return {"seconds": seconds, "start": start, "windows": taken, "warm": warm, "memory": memory}

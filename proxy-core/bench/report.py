@@ -97,9 +97,10 @@ def quiet_tables(quiet: dict) -> str:
     """Formats the result of `quiet.measure`."""
     peers, seconds = list(quiet["start"]), quiet["seconds"]
     periods = {f"{i * seconds}–{(i + 1) * seconds} s": [window] for i, window in enumerate(quiet["windows"])}
+    periods["After the jar has served a busy site"] = quiet["warm"]
     rows = [
         ["CPU seconds until the first answer", *(f"{quiet['start'][peer]:.2f}" for peer in peers)],
-        ["Resident MB at the end (of which anonymous)", *(memory_cell(*quiet["memory"][peer]) for peer in peers)],
+        ["Resident MB before the busy site (of which anonymous)", *(memory_cell(*quiet["memory"][peer]) for peer in peers)],
     ]
     return _cpu_table("CPU time", peers, periods) + "\n\n" + markdown(["", *map(title, peers)], rows)
 

@@ -7,7 +7,7 @@ from peers import OTHERS, Native
 
 PARTS = ("quiet", "cpu", "rate")
 _SCENARIOS = {"site": "CPU, busy site, warm", "h2": "CPU, HTTP/2, warm", "close": "CPU, new connections, warm"}
-_QUIET, _COLD = "CPU, quiet site", "CPU, busy site, first 10 s"
+_QUIET, _COLD = "CPU, quiet site, first minutes", "CPU, busy site, first 10 s"
 _MEMORY = "Anonymous memory, quiet, MB"
 
 
@@ -43,8 +43,8 @@ def _shown(parts: dict[str, dict]) -> dict[str, str]:
 
 
 def _windows(parts: dict[str, dict]) -> dict[str, list[dict]]:
-    cpu = parts["cpu"]["figures"]
-    rows = {_QUIET: parts["quiet"]["quiet"]["windows"], _COLD: next(iter(cpu["warmup"].values()), None)}
+    cpu, quiet = parts["cpu"]["figures"], parts["quiet"]["quiet"]
+    rows = {_QUIET: quiet["windows"], "CPU, quiet site, warm": quiet["warm"], _COLD: next(iter(cpu["warmup"].values()), None)}
     rows |= {heading: cpu["scenarios"].get(name) for name, heading in _SCENARIOS.items()}
     return {heading: windows for heading, windows in rows.items() if windows}
 

@@ -50,6 +50,7 @@ def measured(only: dict, *jars: str) -> dict:
     """Returns the parts that the README needs, with all figures derived from one window."""
     costs, part = only["us"], entry(*jars)
     quiet = {"seconds": 1, "windows": [only], "start": costs, "memory": {peer: (2 * us, us) for peer, us in costs.items()}}
+    quiet["warm"] = [only]
     rate = {peer: [{"rate": 1e6 / us, "p99_ms": us, "busy": 1}] for peer, us in costs.items()}
     return {"cpu": part | {"figures": figures(only)}, "quiet": part | {"quiet": quiet}, "rate": part | {"rate": rate}}
 
@@ -113,7 +114,7 @@ class Ratios(unittest.TestCase):
         self.assertIn("| 1.20 [0.90–2.40] |", cpu_tables(seen))
         parts = measured(windows[0], "scrimp")
         parts["quiet"]["quiet"]["windows"] = windows
-        self.assertAlmostEqual(summary.panels(parts)["CPU, quiet site"]["scrimp"], 1.2)
+        self.assertAlmostEqual(summary.panels(parts)["CPU, quiet site, first minutes"]["scrimp"], 1.2)
 
     def test_use_the_nginx_of_the_same_group(self):
         windows = [window(nginx=10, scrimp=9), window(nginx=20, caddy=60)]
@@ -206,7 +207,7 @@ class Report(unittest.TestCase):
         parts["idle"] = entry("before", "after") | {"table": idle}
         self.assertIn("line", results.write_readme(parts, self.root))
         readme, page, picture = (file.read_text() for file in files)
-        for expected in ("| Scrimp LB | Native | nginx |", "| CPU, quiet site | 2.0 | 1.5 | 1.0 |", "| 40 (20) |", "## More"):
+        for expected in ("| Scrimp LB | Native | nginx |", "| CPU, quiet site, first minutes | 2.0 | 1.5 | 1.0 |", "| 40 (20) |", "## More"):
             self.assertIn(expected, readme)
         for expected in ("| nginx | Scrimp LB | Native |", "| 2.00 | 1.50 |", "| alone | 0.3 |", "digest of after"):
             self.assertIn(expected, page)
