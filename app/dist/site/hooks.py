@@ -1,5 +1,6 @@
 """MkDocs hooks that turn the Markdown of the repository into a site. Every warning fails the build."""
 
+import json
 import logging
 import os
 import re
@@ -22,6 +23,8 @@ _MOVED = {
     _TOP / "CHANGELOG.md": "changelog.md",
     _HERE / "style.css": "style.css",
 }
+# These pages mention every subject, so they would displace the guides in search results.
+_NOT_SEARCHED = ("changelog/", "contents/", "development/", "reference/compatibility/", "reference/features/")
 _LINK = re.compile(r"\[(?P<text>(?:[^\[\]]|\[[^\[\]]*])*)]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)]*)?\)")
 _log = logging.getLogger("mkdocs.hooks")
 
@@ -77,8 +80,14 @@ def on_page_markdown(markdown, page, config, **_):
 
 
 def on_page_content(html, **_):
-    """GitHub removes the backslash from an escaped bar in a table, even in code. Python-Markdown keeps it."""
-    return re.sub(r"<td>.*?</td>", lambda cell: cell[0].replace("\\|", "|"), html)
+    return re.sub(r"<td>.*?</td>", _table_cell, html)
+
+
+def _table_cell(cell: re.Match) -> str:
+    # GitHub removes the backslash from an escaped bar in a table, even in code. Python-Markdown keeps it.
+    html = cell[0].replace("\\|", "|")
+    # Browsers may break a line after any hyphen, even inside an option.
+    return re.sub(r"(?<=[ >])--[a-z-]+", r'<span class="option">\g<0></span>', html)
 
 
 class _Page(HTMLParser):
@@ -93,8 +102,20 @@ class _Page(HTMLParser):
 
 
 def on_post_build(config):
+    site = Path(config["site_dir"]).resolve()
+    _trim_search_index(site / "search/search_index.json")
+    _check_anchors(site)
+
+
+def _trim_search_index(file: Path) -> None:
+    index = json.loads(file.read_text("utf-8"))
+    index["docs"] = [section for section in index["docs"] if not section["location"].startswith(_NOT_SEARCHED)]
+    file.write_text(json.dumps(index))
+
+
+def _check_anchors(site: Path) -> None:
     """Checks the links to headings, which MkDocs does only from version 1.6."""
-    pages = {file.parent: _Page(file) for file in Path(config["site_dir"]).resolve().rglob("index.html")}
+    pages = {file.parent: _Page(file) for file in site.rglob("index.html")}
     for directory, page in pages.items():
         for link in map(urlsplit, page.links):
             if link.fragment and not link.scheme:

@@ -249,7 +249,7 @@ public enum RegistryProblem implements ProblemCode {
                     "listener",
                     "There is no certificate for HTTPS yet",
                     "No certificate can be used yet, so clients get a self-signed one.",
-                    "Check the certificates in the status.")
+                    "Run 'scrimp certs' to see why. An automatic certificate usually arrives within a minute.")
             .withCondition(Problem.SELF_SIGNED)),
     CERTIFICATE_NOT_CONFIGURED(error(
                     "listener",
