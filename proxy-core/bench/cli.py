@@ -128,6 +128,7 @@ def _parser() -> argparse.ArgumentParser:
     add("syscalls", "count system calls per request", _syscalls, _add_programs, _add_jvm, _add_scenarios)
 
     lasting = add("endurance", "a soak of a whole 512 MB machine, with Docker and PHP; needs root", _endurance, _add_jars)
+    lasting.add_argument("--native", type=_executable, metavar="FILE", help="a native executable to soak instead of the jars")
     lasting.add_argument("--minutes", type=_positive, default=30, help="(default %(default)s)")
 
     logins = add("auth", "what passwords cost, and what wrong ones do to other applications", _auth, _add_jars, _add_jvm)
@@ -329,9 +330,10 @@ def _table(options: argparse.Namespace) -> None:
 
 
 def _endurance(options: argparse.Namespace) -> None:
-    for _, jar in _jars(options):
+    java = None if options.native else tools.java(options.java)
+    for program in [options.native] if options.native else [jar for _, jar in _jars(options)]:
         directory = Path(tempfile.mkdtemp(prefix="scrimp-endurance-"))
-        endurance.run(tools.java(options.java), jar, options.minutes, directory, _say)
+        endurance.run(java, program, options.minutes, directory, _say)
         shutil.rmtree(directory)
 
 

@@ -23,7 +23,7 @@ import time
 import uuid
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import certificate
@@ -80,6 +80,8 @@ class _Application(http.server.BaseHTTPRequestHandler):
         _, name, file = (self.path + "/").split("/")[:3]
         if name == "login":
             self._answer(200 if self.headers["Cookie"] == "session=anna" else 401, b"")
+        elif self.headers["Upgrade"]:
+            self._echo()
         else:
             self._answer(200, _content(name, int(file.removesuffix(".txt")) if file.endswith(".txt") else 0))
 
@@ -88,6 +90,13 @@ class _Application(http.server.BaseHTTPRequestHandler):
         sys.stdout.write(f"POST {self.path.partition('?')[2]}\n")
         sys.stdout.flush()
         self._answer(200, hashlib.sha256(body).digest())
+
+    def _echo(self) -> None:
+        """Accepts a WebSocket. The proxy does not read its frames, so plain bytes stand for them."""
+        self.close_connection = True
+        self.wfile.write(b"HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n")
+        while data := self.rfile.read1():
+            self.wfile.write(data)
 
     def _answer(self, status: int, body: bytes) -> None:
         self.send_response(status)
@@ -108,7 +117,7 @@ class _Clients:
         self._done, self._own = threading.Event(), threading.local()
         self.answers: list[str] = []
         self.failures: list[str] = []
-        kinds = [(self._by_http1, 0.16)] * 4 + [(self._by_http2, 2), (self._by_http3, 2)]
+        kinds = [(self._by_http1, 0.16)] * 4 + [(self._by_http2, 2), (self._by_http3, 2), (self._by_websocket, 2)]
         self._threads = [threading.Thread(target=self._repeat, args=(*kind, seed)) for seed, kind in enumerate(kinds)]
         for thread in self._threads:
             thread.start()
@@ -166,6 +175,21 @@ class _Clients:
         command = [tools.path_of("gtlsclient"), "--quiet", "--exit-on-all-streams-close", "--download=."]
         return self._download("HTTP/3 GET", [*command, "127.0.0.1", str(self._port)], _PUBLIC, chance)
 
+    def _by_websocket(self, chance: random.Random) -> list[str]:
+        name, trusting = chance.choice(_PROTECTED), ssl._create_unverified_context()
+        headers = {"Host": HOST, "Authorization": _CREDENTIALS, "Cookie": "session=anna"}
+        with closing(http.client.HTTPSConnection("127.0.0.1", self._port, timeout=_PATIENCE_SECONDS, context=trusting)) as link:
+            link.request("GET", f"/{name}/", headers=headers | {"Connection": "upgrade", "Upgrade": "websocket"})
+            response = link.getresponse()
+            if response.status != 101:
+                raise Failure(f"/{name}/: {response.status} {response.getheader('X-Scrimp-Error')}")
+            for _ in range(10):
+                message = chance.randbytes(chance.randint(1, 20_000))
+                link.sock.sendall(message)
+                if response.fp.read(len(message)) != message:
+                    raise Failure(f"/{name}/: a wrong echo of {len(message)} bytes")
+        return ["WebSocket with ten echoes"]
+
     def _download(self, kind: str, command: list[str], names: tuple[str, ...], chance: random.Random) -> list[str]:
         """Several files at once on one connection."""
         files = {size: chance.choice(names) for size in chance.choices(_SIZES[1:], _WEIGHTS[1:], k=8)}
@@ -186,10 +210,11 @@ class _Site:
     The control group holds the load balancers, their commands, Docker and PHP. The backend stands for another machine.
     """
 
-    def __init__(self, stack: ExitStack, java: str, jar: Path, directory: Path) -> None:
+    def __init__(self, stack: ExitStack, java: str | None, program: Path, directory: Path) -> None:
         self._stack, self._java, self._directory = stack, java, directory
         # The pages of a private copy count for the control group, and a build cannot change it during the run.
-        self._jar = Path(shutil.copy(jar, directory))
+        self._program = Path(shutil.copy(program, directory))
+        cgroup.evict(self._program)
         self._options: dict[str, list[str]] = {}
         self.group = cgroup.create(stack, _MACHINE_MB)
         ports = machine.Ports()
@@ -257,21 +282,25 @@ class _Site:
         arenas = len(os.sched_getaffinity(0))
         return peers.environment({"STATE_DIRECTORY": str(self._directory / role), "MALLOC_ARENA_MAX": str(arenas)})
 
+    def _launcher(self, role: str) -> list[str]:
+        jvm = [self._java, *self._options.get(role, []), "-jar"] if self._java else []
+        return [*jvm, str(self._program)]
+
     def _start(self, role: str, *flags: str) -> Process:
         file = self._directory / f"{role}.json"
-        if role not in self._options:
+        if self._java and role not in self._options:
             archives = self._directory / f"{role}-classes"
-            self._options[role] = peers.packaged_options(self._java, self._jar, role, file, archives)
-            for cached in (self._jar, *archives.glob("*.jsa")):
+            self._options[role] = peers.packaged_options(self._java, self._program, role, file, archives)
+            for cached in (self._program, *archives.glob("*.jsa")):
                 cgroup.evict(cached)
-        command = [self._java, *self._options[role], "-jar", str(self._jar), role, "-c", str(file), *flags]
+        command = [*self._launcher(role), role, "-c", str(file), *flags]
         started = Process(self._confine(role, command), None, self._directory / f"{role}.log", self._environment(role))
         self._stack.callback(started.stop)
         return started
 
     def _run(self, role: str, *arguments: str, given: str = "", meanwhile: Callable[[], None] = lambda: None) -> str:
         # As in the package, commands use the options of a backend.
-        command = self._confine(role, [self._java, *self._options.get("backend", []), "-jar", str(self._jar), *arguments])
+        command = self._confine(role, [*self._launcher("backend"), *arguments])
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         with subprocess.Popen(command, text=True, env=self._environment(role), **pipes) as running:
             meanwhile()
@@ -289,6 +318,9 @@ class _Site:
             self._shop = self._start_application(self._shop_port)
 
         self._run("backend", "deploy", "shop", "--", "sh", "-c", f"kill -9 {self._shop.pid}", meanwhile=start_again)
+
+    def reload(self) -> None:
+        self._run("lb", "reload")
 
     def replace(self) -> None:
         old, self.balancer = self.balancer, self._start("lb", "--replace")
@@ -352,14 +384,15 @@ class Usage:
 
     def grown(self) -> list[str]:
         """Returns the figures that have grown too much between the second quarter and the last."""
-        return [name for name, limit in _ALLOWED_GROWTH.items() if self.quarters(name)[3] - self.quarters(name)[1] > limit]
+        measured = {name: self.quarters(name) for name in _ALLOWED_GROWTH if self.samples[name]}
+        return [name for name, quarters in measured.items() if quarters[3] - quarters[1] > _ALLOWED_GROWTH[name]]
 
 
-def _soak(site: _Site, jcmd: str, seconds: int, fail: Callable[[str], None]) -> tuple[Counter, dict[str, Usage]]:
+def _soak(site: _Site, jcmd: str | None, seconds: int, fail: Callable[[str], None]) -> tuple[Counter, dict[str, Usage]]:
     """A replacement would hide a leak, so they happen only in the first sixth and after the last sample. The second
     sixth warms up the process that is measured in the other four. Returns the counts of the events, and the samples."""
     events, start = Counter(), time.monotonic()
-    deploys = itertools.cycle((site.switch, site.restart))
+    deploys = itertools.cycle((site.switch, site.restart, site.reload))
 
     def perform(*steps: Callable[[], None]) -> None:
         for step in steps:
@@ -386,22 +419,23 @@ def _soak(site: _Site, jcmd: str, seconds: int, fail: Callable[[str], None]) -> 
         for _ in rounds_until(sixth):
             for process, usage in usages.items():
                 usage.sample(process)
-        for process, usage in usages.items():
-            usage.sample_heap(process, jcmd)
+        if jcmd:
+            for process, usage in usages.items():
+                usage.sample_heap(process, jcmd)
     perform(site.replace, site.switch)
     return events, dict(zip(("load balancer", "backend"), usages.values()))
 
 
-def run(java: str, jar: Path, minutes: int, directory: Path, say: Callable[[str], None]) -> None:
-    """:param directory: empty; it keeps the logs"""
-    jcmd = tools.jcmd(java)
+def run(java: str | None, program: Path, minutes: int, directory: Path, say: Callable[[str], None]) -> None:
+    """Soaks a jar, or a native executable if `java` is None. The directory must be empty, and keeps the logs."""
+    jcmd = tools.jcmd(java) if java else None
     for tool in ("dockerd", "docker", "busybox", "curl", "gtlsclient"):
         tools.path_of(tool)
     if not enter_own_network():
         raise Missing("the soak needs root for Docker and for its network namespace")
     start = os.times()
     with ExitStack() as stack:
-        site = _Site(stack, java, jar, directory)
+        site = _Site(stack, java, program, directory)
         limit = f"in a control group of {_MACHINE_MB} MB" if site.group else "WITHOUT a memory control group"
         say(f"{time.strftime('%X')} Running for {minutes} minutes {limit}. The logs are in {directory}.")
         clients = _Clients(site.port, directory, say)
@@ -423,7 +457,8 @@ def run(java: str, jar: Path, minutes: int, directory: Path, say: Callable[[str]
     rows = [
         [f"{name}: {figure}", *(f"{value:.1f}" for value in usage.quarters(figure))]
         for name, usage in usages.items()
-        for figure in usage.samples
+        for figure, samples in usage.samples.items()
+        if any(samples)
     ]
     say("\n" + markdown(["In the last two thirds", "1st quarter", "2nd", "3rd", "4th"], rows))
     say(f"\nIncluding its setup, the soak used {sum(cpu_seconds) / elapsed:.0%} of one CPU.")

@@ -228,11 +228,9 @@ class AutomaticFleetIT {
                 "virtual-ip": {"address": "%s/24", "interface": "eth0"}""".formatted(ZONE, VIRTUAL));
         StringBuilder script = new StringBuilder();
         for (String host : SPARE) {
-            List<String> command = new ArrayList<>(fabric.on(host));
-            command.add(Rig.thisJava().toString());
-            command.addAll(Rig.SMALL_JVM);
-            command.addAll(ClassArchive.OPTIONS);
-            command.addAll(List.of("-jar", Rig.jar().toString(), "lb", "-c", config("plain", "")));
+            List<String> command = rig.scrimp("lb", "-c", config("plain", ""))
+                    .under(fabric.on(host))
+                    .command();
             script.append("mkdir '%s' 2>/dev/null && exec '%s' $JOIN\n"
                     .formatted(directory.resolve(host + ".taken"), String.join("' '", command)));
         }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is absurd: twice nginx's work.
  */
 @Tag(Part.TIMING)
+@JarOnly
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();

@@ -168,6 +168,7 @@ class FullHeapIT {
     }
 
     @Test
+    @JarOnly
     void aProcessThatCannotServeAnyMoreEndsWithOneLine() throws Exception {
         long start = System.nanoTime();
         Scrimp process = rig.main(Glutton.class, "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");

@@ -127,6 +127,7 @@ class HostSystemIT {
     }
 
     @Test
+    @JarOnly
     void theCertificateAuthoritiesOfTheSystemAreTrusted() throws Exception {
         balancer().start();
         new Site(rig, Files.createDirectory(directory.resolve("front")))

@@ -184,6 +184,7 @@ class Http3IT {
 
     @Test
     @Tag(Part.PROGRAMS)
+    @JarOnly
     void uploadsCompleteAfterTheProcessHasGrown() throws Exception {
         Path ballast = directory.resolve("ballast");
         Site.Balancer balancer =

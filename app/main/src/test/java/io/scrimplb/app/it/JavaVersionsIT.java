@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Other Java versions that happen to be on the machine run the same jar without a word of warning. */
 @Tag(Part.PROGRAMS)
+@JarOnly
 class JavaVersionsIT {
     private static final Path INSTALLED = Path.of("/usr/lib/jvm");
     private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/");

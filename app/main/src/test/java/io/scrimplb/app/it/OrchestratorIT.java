@@ -39,14 +39,12 @@ class OrchestratorIT {
         Path start = Files.writeString(directory.resolve("start"), """
                 port=%d; mkdir '%s' 2>/dev/null && port=%d
                 export SCRIMP_BIND_ADDRESS=127.0.0.1 SCRIMP_PORT=0
-                exec '%s' %s -jar '%s' backend $JOIN --admin-address off --app shop=$port@%d,shop.test
+                exec '%s' $JOIN --admin-address off --app shop=$port@%d,shop.test
                 """.formatted(
                         newer,
                         directory.resolve("first"),
                         older,
-                        Rig.thisJava(),
-                        String.join(" ", Rig.SMALL_JVM) + " " + String.join(" ", ClassArchive.OPTIONS),
-                        Rig.jar(),
+                        String.join("' '", rig.scrimp("backend").command()),
                         listen));
         Path file = Files.writeString(directory.resolve("orchestrator.json"), """
                 {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:%d",

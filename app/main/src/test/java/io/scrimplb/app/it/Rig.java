@@ -113,11 +113,11 @@ final class Rig implements AfterEachCallback {
             return this;
         }
 
-        Scrimp start() throws IOException {
+        /** Returns the command line, for a script that starts the product. */
+        List<String> command() {
             List<String> command = new ArrayList<>(prefix);
             if (EXECUTABLE != null) {
-                command.add(EXECUTABLE);
-                environment.put("JAVA_OPTS", String.join(" ", jvm));
+                command.addAll(List.of("env", "JAVA_OPTS=" + String.join(" ", jvm), EXECUTABLE));
             } else {
                 command.add(java.toString());
                 command.addAll(jvm);
@@ -127,7 +127,11 @@ final class Rig implements AfterEachCallback {
                 command.addAll(List.of("-jar", jar().toString()));
             }
             command.addAll(arguments);
-            return launch(String.join(" ", arguments), command, directory, environment);
+            return command;
+        }
+
+        Scrimp start() throws IOException {
+            return launch(String.join(" ", arguments), command(), directory, environment);
         }
 
         /** For a command that ends by itself. */

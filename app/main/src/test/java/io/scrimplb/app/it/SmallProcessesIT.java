@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that keep small: with the options that {@code jvm-options} prints for them, and with none. */
 @Tag(Part.FLOODS)
+@JarOnly
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
     /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */
