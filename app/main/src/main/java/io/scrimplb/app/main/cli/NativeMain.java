@@ -4,6 +4,7 @@ import io.scrimplb.app.core.cli.RoleRunner;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +42,8 @@ public final class NativeMain {
         apply(planned ? plan : "");
         apply(environment.getOrDefault("SCRIMPLB_IMAGE", ""));
         apply(environment.getOrDefault("JAVA_OPTS", ""));
+        // The reserve makes room for a compiler, which this process does not have.
+        System.clearProperty(MemoryBudget.HEAP_RESERVE_PROPERTY);
         // Netty needs Unsafe to allocate its own buffers, and avoids it by default since Java 25.
         Main.setDefault("io.netty.noUnsafe", "false");
         // Micrometer would warn that this garbage collector sends no notifications.

@@ -8,6 +8,7 @@ import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.security.KeyStore;
@@ -44,6 +45,18 @@ final class Substitutions {
     static final class NoMemorySaver {
         @Substitute
         static void start(Role role, OptionalLong limitBytes) {}
+    }
+
+    /**
+     * The estimates of object sizes assume references of four bytes. Here they take eight, so the budget must be a
+     * smaller part of the heap. The young generation is set aside first.
+     */
+    @TargetClass(MemoryBudget.class)
+    static final class LargerObjects {
+        @Substitute
+        static long usableHeap(long maxHeapBytes) {
+            return Math.max(maxHeapBytes / 4, (maxHeapBytes - (8L << 20)) / 8 * 3);
+        }
     }
 
     /** By default, an executable trusts the CAs of the machine that built it, and its security providers are fixed. */
