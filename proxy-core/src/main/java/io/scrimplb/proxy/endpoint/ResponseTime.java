@@ -1,8 +1,5 @@
 package io.scrimplb.proxy.endpoint;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-
 /**
  * A moving average of the time to first byte that rises faster than it falls, modelled on Finagle's {@code p2cPeakEwma}
  * balancer. A slowdown is therefore detected within a few responses.
@@ -48,33 +45,14 @@ public final class ResponseTime {
      */
     private static final int MIN_RESPONSES = 4;
 
-    private static final VarHandle RECENT;
-    private static final VarHandle AVERAGE;
-    private static final VarHandle SEEN;
-
-    static {
-        try {
-            RECENT = MethodHandles.lookup().findVarHandle(ResponseTime.class, "recent", long.class);
-            AVERAGE = MethodHandles.lookup().findVarHandle(ResponseTime.class, "averageNanos", long.class);
-            SEEN = MethodHandles.lookup().findVarHandle(ResponseTime.class, "seenNanos", long.class);
-        } catch (ReflectiveOperationException e) {
-            throw new ExceptionInInitializerError(e);
-        }
-    }
-
-    // These fields are accessed only through VarHandles, to prevent torn reads.
-
     /** The average as of the latest response, or 0 if there has been none. */
-    @SuppressWarnings("unused")
-    private long averageNanos;
+    private volatile long averageNanos;
 
     /** Time of the last response. */
-    @SuppressWarnings("unused")
-    private long seenNanos;
+    private volatile long seenNanos;
 
     /** The last eight response times, one per byte. A zero byte means no sample. */
-    @SuppressWarnings("unused")
-    private long recent;
+    private volatile long recent;
 
     /**
      * Returns the fraction of recent responses that took longer than {@code nanos}. Considers the last eight responses,
@@ -85,7 +63,7 @@ public final class ResponseTime {
         double unit = weight(nowNanos) * UNIT_NANOS;
         int all = 0;
         int above = 0;
-        for (long roots = (long) RECENT.getOpaque(this); roots != 0; roots >>>= Byte.SIZE) {
+        for (long roots = recent; roots != 0; roots >>>= Byte.SIZE) {
             long root = roots & MAX_ROOT;
             all++;
             above += unit * root * root > nanos ? 1 : 0;
@@ -95,7 +73,7 @@ public final class ResponseTime {
 
     /** Returns the average in nanoseconds (at least 1), or 0 if there has been no response. */
     public long nanos(long nowNanos) {
-        long average = (long) AVERAGE.getOpaque(this);
+        long average = averageNanos;
         return average == 0 ? 0 : Math.max(1, (long) (average * weight(nowNanos)));
     }
 
@@ -108,17 +86,18 @@ public final class ResponseTime {
      * @param nowNanos the current {@link System#nanoTime()}
      */
     public void observe(long nanos, boolean failed, long nowNanos) {
-        long average = (long) AVERAGE.getOpaque(this);
+        long average = averageNanos;
         boolean usual = nanos < 2 * average;
-        if ((failed && nanos <= average) || (usual && nowNanos - (long) SEEN.getOpaque(this) < SAMPLE_NANOS)) {
+        if ((failed && nanos <= average) || (usual && nowNanos - seenNanos < SAMPLE_NANOS)) {
             return;
         }
         double weight = average == 0 ? 0 : nanos > average ? 1 - RISE : Math.min(1 - FALL, weight(nowNanos));
         long next = (long) (average * weight + nanos * (1 - weight));
-        AVERAGE.setOpaque(this, Math.max(1, next));
-        SEEN.setOpaque(this, nowNanos);
+        averageNanos = Math.max(1, next);
+        seenNanos = nowNanos;
         long root = Math.min(MAX_ROOT, Math.max(1, (long) Math.sqrt((double) nanos / UNIT_NANOS)));
-        RECENT.setOpaque(this, ((long) RECENT.getOpaque(this) << Byte.SIZE) | root);
+        long earlier = recent;
+        recent = (earlier << Byte.SIZE) | root;
     }
 
     /**
@@ -126,7 +105,7 @@ public final class ResponseTime {
      * two, and so on. Values in between are interpolated linearly to avoid calling exp().
      */
     private double weight(long nowNanos) {
-        long age = Math.max(0, nowNanos - (long) SEEN.getOpaque(this));
+        long age = Math.max(0, nowNanos - seenNanos);
         long halves = Math.min(62, age / HALF_LIFE_NANOS);
         double rest = (double) (age - halves * HALF_LIFE_NANOS) / HALF_LIFE_NANOS;
         return rest >= 1 ? 0 : (1 - rest / 2) / (1L << halves);
