@@ -34,8 +34,6 @@ public final class NativeMain {
     private NativeMain() {}
 
     public static void main(String[] args) {
-        // A runtime that parses no options leaves this call to us. Without it, SIGPIPE would end the process.
-        VMRuntime.initialize();
         Map<String, String> environment = System.getenv();
         String plan = environment.getOrDefault(PLAN_VARIABLE, "");
         boolean planned = plan.startsWith(ProcessHandle.current().pid() + " ");
@@ -48,6 +46,9 @@ public final class NativeMain {
         Main.setDefault("io.netty.noUnsafe", "false");
         // Micrometer would warn that this garbage collector sends no notifications.
         Main.setDefault("org.slf4j.simpleLogger.log.io.micrometer.core.instrument.binder.jvm", "error");
+        // A runtime that parses no options leaves this call to us. Without it, SIGPIPE would end the process.
+        // It freezes the heap sizes, so it must come after the options.
+        VMRuntime.initialize();
 
         if (!planned && args.length > 0 && List.of("lb", "backend").contains(args[0])) {
             // The second pass logs the same warnings.
