@@ -35,7 +35,7 @@ public final class ClassDataArchive {
     /** The system property that tells a process that it was started with a class archive. */
     private static final String GIVEN = "scrimp.classes-archived";
 
-    private static final int LIMIT_SECONDS = 120;
+    private static final int LIMIT_SECONDS = 300;
 
     /** The exit status of a process that received SIGKILL. */
     private static final int KILLED = 128 + 9;

@@ -15,7 +15,7 @@ class ClassDataArchiveTest {
         Process killed = new ProcessBuilder("sh", "-c", "kill -KILL $$").start();
 
         assertThatThrownBy(() -> ClassDataArchive.awaitSuccess(killed))
-                .hasMessageContainingAll("was killed", "120 seconds");
+                .hasMessageContainingAll("was killed", "300 seconds");
     }
 
     @Test
