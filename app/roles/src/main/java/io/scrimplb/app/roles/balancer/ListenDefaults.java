@@ -12,7 +12,7 @@ import io.scrimplb.proxy.transport.socket.ConnectFailures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
@@ -119,7 +119,9 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /** Tries to bind a port and returns the error, or null on success. */
     static @Nullable IOException obstacle(InetAddress address, int port) {
-        try (ServerSocket probe = new ServerSocket()) {
+        // The probe must not listen. A child process that is just starting briefly inherits it, and would occupy the
+        // port.
+        try (Socket probe = new Socket()) {
             probe.setReuseAddress(true);
             probe.bind(new InetSocketAddress(address, port));
             return null;
