@@ -11,6 +11,7 @@ import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.store.credentials.AccessControl;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
 import java.util.Optional;
@@ -85,6 +86,7 @@ public final class ConsoleFeature implements Feature {
         Optional<ConsoleConfig> console = config.get();
         url = console.flatMap(any -> spec.routes().stream()
                 .filter(route -> route.upstream().equals(RoutingHints.CONSOLE_UPSTREAM))
+                .filter(route -> usesTls(spec, route.listener()))
                 .findFirst()
                 .map(route ->
                         "https://" + route.host() + (route.listener().equals("443") ? "" : ":" + route.listener())));
@@ -95,6 +97,13 @@ public final class ConsoleFeature implements Feature {
             domain = new ConsoleDomain(pages.get(), sessions, access);
         }
         return domain.bind(spec, console.flatMap(ConsoleConfig::login));
+    }
+
+    /** The port that redirects to HTTPS can have a route for the console too. */
+    private static boolean usesTls(ProxySpec spec, String listener) {
+        return spec.listeners().stream()
+                .anyMatch(any ->
+                        any instanceof HttpListenerSpec http && http.name().equals(listener) && http.tls());
     }
 
     /**

@@ -141,6 +141,14 @@ final class ConsoleLoginTest {
     }
 
     @Test
+    void aLinkLeadsToTheHttpsPortAlthoughTheRedirectPortHasRoutes() throws Exception {
+        lb.start(console("") + ", trusted-proxies: [192.0.2.1]");
+
+        assertThat(lb.admin("POST /api/v1/tickets", "").json().path("url").asText())
+                .startsWith("https://" + HOST + ":" + lb.https + "/");
+    }
+
+    @Test
     void aLinkLogsInOnceInTheWholeClusterAndItsSessionOutlastsARestartUntilItEnds() throws Exception {
         lb.start(console(""));
         InProcessBalancer other = balancer("b").joining(lb).start(console(""));

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -54,8 +55,12 @@ public final class InProcessBalancer implements AutoCloseable {
         }
     }
 
-    public final int http = RefusingAddress.portForLater();
-    public final int https = RefusingAddress.portForLater();
+    /** Sorted, because routes are ordered by port, and 80 comes before 443. */
+    private final int[] ports =
+            IntStream.generate(RefusingAddress::portForLater).limit(2).sorted().toArray();
+
+    public final int http = ports[0];
+    public final int https = ports[1];
     private final Path directory;
     private String top = "";
     private SSLContext trust;
