@@ -157,6 +157,13 @@ class ReplaceIT {
         awaitReplaceable(running, 1);
         assertThat(balancer.admin().get("/healthz").status()).isEqualTo(200);
 
+        Waiting.until(
+                "both backends have joined a second time",
+                () -> running.stderr().stream()
+                                .filter(line -> line.matches(".* backend \\S+: join"))
+                                .count()
+                        >= 4);
+
         // It starts without an error, and finds nobody there. Its static application must not hide that.
         ObjectNode elsewhere = (ObjectNode) Site.read(balancer.file());
         elsewhere.put("cluster-name", "elsewhere");
