@@ -52,8 +52,19 @@ class BrokenLinkIT {
         rig.applications(fabric, "web", "a=8081");
         // The first one coordinates.
         first.awaitLog("load balancer ready");
-        second = loadBalancer("lb2", 2);
+        Waiting.until("the second one has joined the first", this::startSecond);
         second.awaitLog("load balancer ready");
+    }
+
+    /** On a busy machine, it may give up its search and found a cluster. After the merge, either could coordinate. */
+    private boolean startSecond() throws Exception {
+        second = loadBalancer("lb2", 2);
+        boolean joined = second.awaitLog("the cluster 'scrimp' as").contains("joined");
+        if (!joined) {
+            second.term();
+            second.awaitExit();
+        }
+        return joined;
     }
 
     @Test
