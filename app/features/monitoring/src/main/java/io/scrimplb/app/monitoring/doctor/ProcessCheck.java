@@ -59,12 +59,17 @@ final class ProcessCheck {
         return ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool -> pool.getType() == MemoryType.HEAP && pool.getCollectionUsage() != null)
                 .map(MemoryPoolMXBean::getCollectionUsage)
-                .max(Comparator.comparingLong(MemoryUsage::getMax))
-                .filter(left -> left.getMax() > 0 && left.getUsed() > NEAR * left.getMax())
+                .max(Comparator.comparingLong(MemoryUsage::getMax).thenComparingLong(MemoryUsage::getUsed))
+                .filter(left -> left.getUsed() > NEAR * limit(left))
                 .map(left -> List.of(DoctorFinding.HEAP_NEARLY_FULL.of(
-                        arg("used", mebibytes(left.getUsed())), arg("limit", mebibytes(left.getMax())))))
+                        arg("used", mebibytes(left.getUsed())), arg("limit", mebibytes(limit(left))))))
                 .orElseGet(() -> List.of(DoctorFinding.HEAP_SUFFICIENT.of(
                         arg("limit", mebibytes(Runtime.getRuntime().maxMemory())))));
+    }
+
+    /** A pool without a maximum of its own may fill the heap. */
+    private static long limit(MemoryUsage pool) {
+        return pool.getMax() > 0 ? pool.getMax() : Runtime.getRuntime().maxMemory();
     }
 
     private static long mebibytes(long bytes) {
