@@ -21,7 +21,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -201,9 +201,10 @@ public final class Demo implements RunningRole {
         out.flush();
     }
 
+    /** The probes do not listen, because a child process that inherited one would occupy its port. */
     private static int freePort(int first, int last) throws IOException {
         for (int candidate = first; candidate != ANY_PORT && candidate <= last; candidate++) {
-            try (ServerSocket probe = new ServerSocket()) {
+            try (Socket probe = new Socket()) {
                 probe.setReuseAddress(true);
                 probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), candidate));
                 return candidate;
@@ -211,7 +212,9 @@ public final class Demo implements RunningRole {
                 // Try the next port.
             }
         }
-        try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), ANY_PORT));
             return probe.getLocalPort();
         }
     }

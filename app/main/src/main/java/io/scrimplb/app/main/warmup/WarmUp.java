@@ -257,7 +257,9 @@ public final class WarmUp implements AutoCloseable {
     }
 
     private static int freePort(InetAddress address) throws IOException {
-        try (ServerSocket probe = new ServerSocket(0, 1, address)) {
+        try (Socket probe = new Socket()) {
+            probe.setReuseAddress(true);
+            probe.bind(new InetSocketAddress(address, 0));
             return probe.getLocalPort();
         }
     }
