@@ -270,7 +270,7 @@ final class Fabric implements AutoCloseable {
         return output(host, "curl", "-s", "-m", "30", "--unix-socket", adminSocket(host, port), "localhost" + path);
     }
 
-    private String adminSocket(String host, int port) throws IOException, InterruptedException {
+    String adminSocket(String host, int port) throws IOException, InterruptedException {
         String refusal =
                 output(host, "curl", "-si", "-m", "30", "--noproxy", "*", "127.0.0.1:" + port + "/api/v1/status");
         return URLDecoder.decode(refusal.replaceFirst("(?is).*scrimp-socket: (\\S+).*", "$1"), StandardCharsets.UTF_8);

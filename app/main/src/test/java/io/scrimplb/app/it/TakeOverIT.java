@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +56,8 @@ class TakeOverIT {
                 "the backend is back",
                 () -> api("status").path("members").findValuesAsText("state").contains("confirmed"));
         Waiting.until("its application is served", () -> visit("shop").endsWith("200"));
-        assertThat(visit("old")).as("the filter of a document").endsWith("403");
+        correctDocumentWithRemovedKey();
+        Waiting.until("the filter of a document applies", () -> visit("old").endsWith("403"));
         assertThat(curl("-w", "%{http_code}", "--connect-to", "::127.0.0.1:", "https://shop.example.com:41443/staff"))
                 .as("a protected path below an open one")
                 .endsWith("403");
@@ -67,6 +69,29 @@ class TakeOverIT {
         assertWhatCommandsHaveStored();
         assertThat(balancer.report() + backend.report())
                 .doesNotContain("damaged", "cannot be read", "cannot be parsed", "unreadable");
+    }
+
+    /** The document is kept, but its route stays closed until the operator has deleted the key. */
+    private void correctDocumentWithRemovedKey() throws Exception {
+        assertThat(api("status").path("problems").toString())
+                .contains("static-backends/old resources: unknown key; remove it");
+        assertThat(visit("old")).endsWith("503");
+
+        String path = "config/static-backends/old";
+        ObjectNode document = (ObjectNode) api(path);
+        document.remove("resources");
+        String socket = fabric.adminSocket(HOST, 41494);
+        assertThat(curl(
+                        "-w",
+                        "%{http_code}",
+                        "--unix-socket",
+                        socket,
+                        "-X",
+                        "PUT",
+                        "-d",
+                        document.toString(),
+                        API + path))
+                .endsWith("200");
     }
 
     private void assertWhatCommandsHaveStored() throws Exception {
