@@ -110,7 +110,7 @@ check_vps() {
 
 # Starts again on the machine 'vps', with a stand-in for nginx on port 80.
 check_switching() {
-  local steps last='sudo scrimp doctor'
+  local steps going_back='sudo systemctl disable --now scrimplb'
   printf '[Service]\nExecStart=python3 -m http.server 80 --directory /srv\n[Install]\nWantedBy=multi-user.target\n' \
     >"$work/vps/root/etc/systemd/system/nginx.service"
   quietly on vps sh -ec 'systemctl disable --now scrimplb
@@ -121,9 +121,11 @@ check_switching() {
   await "the old proxy" prints Old get "http://$public/"
 
   steps=$(commands_of getting-started/switching.md "With the package")
-  has "the trial on port 8080" "$answer" "$(as_admin vps bash -ec "${steps%"$last"*}" 2>&1)"
+  has "the last step of switching.md" "$going_back" "$steps"
+  has "the trial on port 8080" "$answer" "$(as_admin vps bash -ec "${steps%"$going_back"*}" 2>&1)"
   await "an answer by HTTPS after the switch" on vps curl --fail https://blog.example.com/
-  quietly as_admin vps bash -ec "$last${steps##*"$last"}"
+  quietly as_admin vps sudo scrimp doctor
+  quietly as_admin vps bash -ec "$going_back${steps##*"$going_back"}"
   await "the old proxy after going back" prints Old get "http://$public/"
   say "switching.md leads from a trial beside the old proxy to HTTPS, and back"
 }

@@ -4,6 +4,7 @@
 # It uses the functions of guides.sh and docker.sh.
 
 declare -A exception_is_used=()
+failed_blocks=()
 
 check_pages() {
   local page
@@ -14,6 +15,7 @@ check_pages() {
   for page in README.md $(cd "$top" && find app/docs/getting-started app/docs/how-to -name '*.md' ! -path "*/$vps" | sort); do
     run_page "$page"
   done
+  ((${#failed_blocks[@]} == 0)) || fail "these blocks:$(printf '\n  %s' "${failed_blocks[@]}")"
   check_exceptions_are_used
   say "no command of the guides has taken an earlier site offline or removed its protection: $sites"
   shut_down follower
@@ -87,7 +89,7 @@ run_page() {
     functions+=$'\n'$(grep -E '^\w+\(\) \{.*\}$' <<<"$block" || true)
     status=0
     on follower sh -c 'cd /home/admin && echo secret | bash -e steps' >"$work/follower/output" 2>&1 || status=$?
-    [[ $status == 0 || $treatment == fails ]] || { tail -n 40 "$work/follower/output" >&2; fail "$what"; }
+    [[ $status == 0 || $treatment == fails ]] || { tail -n 40 "$work/follower/output" >&2; failed_blocks+=("$what"); }
     hosts=()
     [[ $treatment != offline* ]] || read -ra hosts <<<"${treatment#offline}"
     check_sites "$what" "${hosts[@]}"
