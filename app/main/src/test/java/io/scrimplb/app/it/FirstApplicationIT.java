@@ -53,7 +53,7 @@ class FirstApplicationIT {
         browser.click("[name=login][value=password]");
         browser.type("[name=user-name]", "anna");
         browser.type("[name=user-password]", "open sesame");
-        browser.awaitText("#yaml", "anna: \"$2");
+        browser.awaitText("#yaml", "password: [\"anna:$2");
         browser.press("Save and show the command");
         browser.awaitText("#command", "scrimp backend --join");
 
