@@ -2,6 +2,7 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -18,7 +19,11 @@ import io.scrimplb.proxy.transport.relay.FailedWrites;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -49,6 +54,12 @@ final class AgentConnection extends TunnelConnection {
     /** Connect timeout for each of an application's addresses. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
+    /**
+     * The number of streams that are opened before the tunnel is read again. One read can deliver thousands of streams
+     * together with their resets, and even a closed socket keeps its memory until the loop's next iteration.
+     */
+    private static final int OPENED_AT_ONCE = 64;
+
     private final EventLoops loops;
     private final Loop loop;
     private final Function<TunnelTarget, Destination> destinations;
@@ -56,6 +67,15 @@ final class AgentConnection extends TunnelConnection {
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
     private final long idlePingMillis;
+    private final Map<Integer, Long> streamsByClient = new HashMap<>();
+
+    /** The tasks that open new streams, in order of arrival. */
+    private final Map<WireStream, Runnable> unopened = new LinkedHashMap<>();
+
+    /** The pending connection attempts, by stream ID. */
+    private final Map<Integer, ChannelFuture> attempts = new HashMap<>();
+
+    private boolean openingScheduled;
     private int lastId;
     private boolean goneAway;
 
@@ -124,12 +144,75 @@ final class AgentConnection extends TunnelConnection {
         WireStream stream = add(streamId);
         TunnelTarget target = TunnelTarget.parse(String.valueOf(head.method()), String.valueOf(head.authority()))
                 .orElse(null);
-        Destination to = target == null ? Destination.NONE : destinations.apply(target);
         stream.clientNumber = head.getInt(CLIENT_FIELD, 0);
+        countStreams(stream.clientNumber, 1);
         if (streams().size() > MAX_STREAMS || !makeRoom.test(stream)) {
             refuse(streamId, TunnelConnectError.FULL);
-        } else if (target != null && target.udp()) {
-            relay(streamId, new AgentFlows.Key(target, head.getLong(DatagramFrames.FLOW_FIELD, 0)), to);
+            return;
+        }
+        long flow = head.getLong(DatagramFrames.FLOW_FIELD, 0);
+        unopened.put(stream, () -> open(streamId, target, flow));
+        if (!openingScheduled) {
+            openingScheduled = true;
+            loop.executor().execute(this::openBatch);
+        }
+    }
+
+    @Override
+    void streamClosed(WireStream stream) {
+        countStreams(stream.clientNumber, -1);
+        unopened.remove(stream);
+        // Only streams are limited, so an attempt must not outlive its stream.
+        ChannelFuture attempt = attempts.remove(stream.id);
+        if (attempt != null) {
+            attempt.channel().close();
+        }
+    }
+
+    @Override
+    void clientChanged(WireStream stream, int clientNumber) {
+        countStreams(stream.clientNumber, -1);
+        stream.clientNumber = clientNumber;
+        countStreams(clientNumber, 1);
+    }
+
+    private void countStreams(int clientNumber, long change) {
+        streamsByClient.merge(clientNumber, change, Long::sum);
+        streamsByClient.remove(clientNumber, 0L);
+    }
+
+    /** Returns the number of open streams by {@linkplain WireStream#clientNumber client}. */
+    Map<Integer, Long> streamsByClient() {
+        return streamsByClient;
+    }
+
+    /** Begins with the clients that have the fewest streams, so that they do not wait behind a flood. */
+    private void openBatch() {
+        List<WireStream> batch = unopened.keySet().stream()
+                .sorted(Comparator.comparingLong(stream -> streamsByClient.getOrDefault(stream.clientNumber, 0L)))
+                .limit(OPENED_AT_ONCE)
+                .toList();
+        try {
+            for (WireStream stream : batch) {
+                Runnable task = unopened.remove(stream);
+                if (task != null) {
+                    task.run();
+                }
+            }
+        } finally {
+            openingScheduled = !unopened.isEmpty();
+            if (openingScheduled) {
+                // Unlike execute, schedule lets the loop handle its sockets first.
+                loop.executor().schedule(this::openBatch, 0, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    /** @param target the requested target, or null if it was malformed */
+    private void open(int streamId, @Nullable TunnelTarget target, long flow) {
+        Destination to = target == null ? Destination.NONE : destinations.apply(target);
+        if (target != null && target.udp()) {
+            relay(streamId, new AgentFlows.Key(target, flow), to);
         } else if (to instanceof Destination.Sockets sockets) {
             connect(streamId, sockets.addresses(), TunnelConnectError.NOT_ANNOUNCED);
         } else if (to instanceof Destination.Listener listener) {
@@ -238,7 +321,7 @@ final class AgentConnection extends TunnelConnection {
             refuse(streamId, otherwise);
             return;
         }
-        loops.dialer()
+        ChannelFuture attempt = loops.dialer()
                 .connect(
                         loop,
                         new Dial(
@@ -257,6 +340,10 @@ final class AgentConnection extends TunnelConnection {
                                     addresses.subList(1, addresses.size()),
                                     silent ? TunnelConnectError.SILENT : TunnelConnectError.REFUSED);
                         });
+        if (attempt != null && !attempt.isDone()) {
+            attempts.put(streamId, attempt);
+            attempt.addListener(done -> attempts.remove(streamId, attempt));
+        }
     }
 
     /** Returns the stream, or null if the load balancer has abandoned it. */

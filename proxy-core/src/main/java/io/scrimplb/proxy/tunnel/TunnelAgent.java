@@ -178,8 +178,8 @@ public final class TunnelAgent implements AutoCloseable {
             return true;
         }
         Map<Integer, Long> held = among.stream()
-                .flatMap(connection -> connection.streams().values().stream())
-                .collect(Collectors.groupingBy(stream -> stream.clientNumber, Collectors.counting()));
+                .flatMap(connection -> connection.streamsByClient().entrySet().stream())
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, Long::sum));
         Map.Entry<Integer, Long> largest = Collections.max(held.entrySet(), Map.Entry.comparingByValue());
         if (largest.getValue() > held.getOrDefault(added.clientNumber, 0L)) {
             for (AgentConnection connection : among) {

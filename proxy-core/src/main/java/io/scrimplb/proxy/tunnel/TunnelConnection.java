@@ -154,6 +154,12 @@ abstract class TunnelConnection {
     /** Called when the peer sends a request or response head. */
     abstract void head(int streamId, Http2Headers head);
 
+    /** Called once for each stream that closes. */
+    void streamClosed(WireStream stream) {}
+
+    /** Called when the peer announces that a stream now serves another client. */
+    void clientChanged(WireStream stream, int clientNumber) {}
+
     /** Called when the peer announces that it will shut down. */
     abstract void goneAway();
 
@@ -190,6 +196,13 @@ abstract class TunnelConnection {
         streams.put(streamId, stream);
         wake();
         return stream;
+    }
+
+    /** Forgets a stream that has closed. Idempotent. */
+    final void remove(WireStream stream) {
+        if (streams.remove(stream.id) != null) {
+            streamClosed(stream);
+        }
     }
 
     final void abort(WireStream stream) {
@@ -406,8 +419,8 @@ abstract class TunnelConnection {
                 return;
             }
             int value = payload.readInt();
-            if (type == TunnelWriter.CLIENT && backend) {
-                stream.clientNumber = value;
+            if (type == TunnelWriter.CLIENT) {
+                clientChanged(stream, value);
             } else if (type == TunnelWriter.RECALL_CREDIT && value > 0) {
                 stream.returnCredit(value);
             } else if (type == TunnelWriter.RETURN_CREDIT && value > 0) {

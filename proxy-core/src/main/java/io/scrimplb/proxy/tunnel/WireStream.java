@@ -249,7 +249,7 @@ final class WireStream {
     void close() {
         closed = true;
         unsentBytes = 0;
-        connection.streams().remove(id);
+        connection.remove(this);
         if (owner != null) {
             owner.ended(TunnelException.missing("its tunnel was lost"), false);
         }

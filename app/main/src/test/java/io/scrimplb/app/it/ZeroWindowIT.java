@@ -262,6 +262,9 @@ class ZeroWindowIT {
         for (long begin = System.nanoTime();
                 System.nanoTime() - begin < REPEATED_NANOS || Collections.max(samples) < MB; ) {
             assertThat(attacking).isNotDone();
+            assertThat(Duration.ofNanos(System.nanoTime() - begin))
+                    .as("the time until the attack fills sockets")
+                    .isLessThan(Duration.ofMillis(PATIENCE_MILLIS));
             samples.add(proxyBytes());
             for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
                 ask();
