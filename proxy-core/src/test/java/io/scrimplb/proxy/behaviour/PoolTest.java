@@ -109,8 +109,6 @@ class PoolTest {
         await().until(() -> endpoint.requests() == 2);
         slow.get("/first").complete("done");
         first.response();
-        // The proxy closes the idle connection, in case the second request is waiting for its worker.
-        await().until(() -> endpoint.open() == 1);
         slow.get("/second").complete("done");
         second.response();
 

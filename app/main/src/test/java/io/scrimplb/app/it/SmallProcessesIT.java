@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
     /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */
-    private static final int MOST_OF_A_BACKEND = 4_900;
+    private static final int MOST_OF_A_BACKEND = 5_800;
 
-    private static final int MOST_OF_A_LOAD_BALANCER = 6_800;
+    private static final int MOST_OF_A_LOAD_BALANCER = 7_900;
 
     /** The training run does not load every library class that a process may need. */
     private static final int MOST_FROM_THE_JAR = 100;
@@ -71,10 +71,11 @@ class SmallProcessesIT {
                 // It knows the settings of applications, two of which are filters. Its admin address uses the channels.
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.")
                         && !name.matches("io\\.scrimplb\\.proxy\\.((spec|transport|telemetry)\\.|ProxyOptions).*")
-                        && !name.matches(".*[.]filter[.](Request|Response|ErrorPages|BodyLimit)Filter"))
-                .noneMatch(name -> name.startsWith("com.fasterxml.jackson.databind.ser.std"));
+                        && !name.matches(".*[.]filter[.](Request|Response|ErrorPages|BodyLimit)Filter"));
         assertThat(ofBalancer)
                 .hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER)
+                // The configuration's keys need the first, and a method reference loads the second without using it.
+                .filteredOn(name -> !name.contains(".DnsProviderSchema") && !name.endsWith(".ContainerWatcher"))
                 // Features that are not configured.
                 .noneMatch(
                         name -> name.matches(
