@@ -172,12 +172,35 @@ public final class Dialer implements LocalEndpoint.Finder {
      * @return the pending connection attempt. Always null for a Unix socket, which has no channel until it is connected
      */
     public @Nullable ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
-        byte[] header = dial.header();
-        ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
         if (dial.local() instanceof UnixEndpoint socket) {
-            connectUnix(loop, socket, dial.timeout(), first, failed);
+            connectUnix(loop, socket, dial.timeout(), firstHandler(dial, handler), failed);
             return null;
         }
+        return connectTcp(loop, dial, firstHandler(dial, handler), failed);
+    }
+
+    /**
+     * Like {@link #connect}, but returns an action that cancels the attempt, which then calls {@code failed}. The action
+     * must run on the loop. A connection that has just been established may still reach the handler.
+     */
+    public Runnable connectCancellable(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
+        if (dial.local() instanceof UnixEndpoint socket) {
+            return connectUnix(loop, socket, dial.timeout(), firstHandler(dial, handler), failed);
+        }
+        ChannelFuture connecting = connectTcp(loop, dial, firstHandler(dial, handler), failed);
+        return () -> {
+            if (!connecting.isDone()) {
+                connecting.channel().close();
+            }
+        };
+    }
+
+    private static ChannelHandler firstHandler(Dial dial, ChannelHandler handler) {
+        byte[] header = dial.header();
+        return header == null ? handler : afterHeader(channel -> header, handler);
+    }
+
+    private ChannelFuture connectTcp(Loop loop, Dial dial, ChannelHandler first, Consumer<Throwable> failed) {
         Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null
                 ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(socket, dial.endpoint()))
@@ -206,7 +229,8 @@ public final class Dialer implements LocalEndpoint.Finder {
         return connecting;
     }
 
-    private void connectUnix(
+    /** Returns an action that cancels the attempt. */
+    private Runnable connectUnix(
             Loop loop, UnixEndpoint socket, Duration timeout, ChannelHandler handler, Consumer<Throwable> failed) {
         CompletableFuture<Channel> result = new CompletableFuture<>();
         Future<?> deadline = loop.executor()
@@ -226,6 +250,7 @@ public final class Dialer implements LocalEndpoint.Finder {
                 },
                 loop.executor());
         socket.connect(api, result);
+        return () -> result.cancel(false);
     }
 
     /** Registers a channel that is already connected, with the same options as in {@link #sockets}. */

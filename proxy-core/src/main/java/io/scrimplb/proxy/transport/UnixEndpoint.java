@@ -11,7 +11,7 @@ public interface UnixEndpoint extends LocalEndpoint {
      * Starts connecting to the socket. Implementations must use another thread, because the path lookup can block.
      *
      * @param result receives the connected channel, not yet registered with an event loop. The caller fails this future
-     *     on timeout. The implementation must then give up and close its channel
+     *     on timeout, or cancels it. The implementation must then give up and close its channel
      */
     void connect(SocketApi api, CompletableFuture<Channel> result);
 }

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -72,8 +71,8 @@ final class AgentConnection extends TunnelConnection {
     /** The tasks that open new streams, in order of arrival. */
     private final Map<WireStream, Runnable> unopened = new LinkedHashMap<>();
 
-    /** The pending connection attempts, by stream ID. */
-    private final Map<Integer, ChannelFuture> attempts = new HashMap<>();
+    /** The actions that cancel pending connection attempts, by stream ID. */
+    private final Map<Integer, Runnable> attempts = new HashMap<>();
 
     private boolean openingScheduled;
     private int lastId;
@@ -163,9 +162,9 @@ final class AgentConnection extends TunnelConnection {
         countStreams(stream.clientNumber, -1);
         unopened.remove(stream);
         // Only streams are limited, so an attempt must not outlive its stream.
-        ChannelFuture attempt = attempts.remove(stream.id);
-        if (attempt != null) {
-            attempt.channel().close();
+        Runnable cancel = attempts.remove(stream.id);
+        if (cancel != null) {
+            cancel.run();
         }
     }
 
@@ -195,7 +194,7 @@ final class AgentConnection extends TunnelConnection {
         try {
             for (WireStream stream : batch) {
                 Runnable task = unopened.remove(stream);
-                if (task != null) {
+                if (task != null && channel.isActive()) {
                     task.run();
                 }
             }
@@ -321,8 +320,8 @@ final class AgentConnection extends TunnelConnection {
             refuse(streamId, otherwise);
             return;
         }
-        ChannelFuture attempt = loops.dialer()
-                .connect(
+        Runnable cancel = loops.dialer()
+                .connectCancellable(
                         loop,
                         new Dial(
                                 addresses.get(0),
@@ -340,9 +339,8 @@ final class AgentConnection extends TunnelConnection {
                                     addresses.subList(1, addresses.size()),
                                     silent ? TunnelConnectError.SILENT : TunnelConnectError.REFUSED);
                         });
-        if (attempt != null && !attempt.isDone()) {
-            attempts.put(streamId, attempt);
-            attempt.addListener(done -> attempts.remove(streamId, attempt));
+        if (wanted(streamId) != null) {
+            attempts.put(streamId, cancel);
         }
     }
 
@@ -382,6 +380,7 @@ final class AgentConnection extends TunnelConnection {
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
+            attempts.remove(streamId);
             WireStream stream = wanted(streamId);
             if (stream == null) {
                 ctx.close();

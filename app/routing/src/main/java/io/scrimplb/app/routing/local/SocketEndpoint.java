@@ -41,7 +41,7 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
 
     /**
      * The queued connection attempts. The proxy's limits on requests and sessions bound the size of this queue. An
-     * attempt is removed when its connect timeout expires.
+     * attempt is removed when it is cancelled or its connect timeout expires.
      */
     private final Queue<Attempt> waiting = new ConcurrentLinkedQueue<>();
 
@@ -76,7 +76,7 @@ final class SocketEndpoint implements ServedEndpoint, UnixEndpoint {
     public void connect(SocketApi api, CompletableFuture<Channel> result) {
         Attempt attempt = new Attempt(api, result, new AtomicInteger());
         var unused = result.whenComplete((channel, failure) -> {
-            if (failure instanceof ConnectTimeoutException) {
+            if (failure instanceof ConnectTimeoutException || result.isCancelled()) {
                 waiting.remove(attempt);
             }
         });
