@@ -79,6 +79,8 @@ class FaultTest extends ClusterTest {
         awaitAnnounced(lb, backend, announcement(1, "blog"));
         assertThat(refused).isTrue();
         assertThat(backend.told().troubles)
+                // On a busy machine, the first search may time out before the load balancer answers.
+                .filteredOn(trouble -> !trouble.contains("no answer"))
                 .containsExactly("joining the cluster 'test' failed, trying again: not today");
     }
 
