@@ -481,7 +481,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${scrimp.test.jvm}</argLine>
+            <!-- Java then resolves names without the name server of the machine, which may be silent. -->
+            <argLine>${scrimp.test.jvm} -Djdk.net.hosts.file=/etc/hosts</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
             <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
