@@ -18,8 +18,8 @@ public final class Suggestion {
      */
     private static final String ADVICE = """
         redir return: use "respond" in an entry of "filters", or "redirect" of the application
-            handle_path strip_prefix stripPrefix stripprefix: use "strip-prefix" of the application
-            resources: remove it; it never had an effect
+        handle_path strip_prefix stripPrefix stripprefix: use "strip-prefix" of the application
+        resources: remove it; it never had an effect
         file_server: use "files"
         root alias: use "dir" in "files"
         try_files: use "fallback" in "files"
