@@ -144,6 +144,10 @@ check_compose_sites() {
   done
   await_background
   [[ $(inspect_on_server blog-blog-1 .State.StartedAt) != "$started" ]] || fail "the deploy did not restart the container"
+  quietly type_on server 'scrimp drain blog --wait'
+  await "the drained site" site_answers 503 blog.example.com
+  quietly type_on server 'scrimp drain blog --undo'
+  await "the site after the drain" site_answers 'Hello 200' blog.example.com
 
   in_network server python3 "$checks/compose.py" serve 172.17.0.1 3000 2>/dev/null &
   quietly compose_prints 'write host.docker.internal:3000' 'scrimp add wiki=3000,wiki.example.com'

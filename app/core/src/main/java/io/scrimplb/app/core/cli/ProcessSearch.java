@@ -81,7 +81,8 @@ public final class ProcessSearch {
                 // The user asked for a specific address, so leave the local socket failures out of any error message.
                 misses.clear();
             }
-            findAddresses(roles, running);
+            // A configured address may belong to the other role, whereas the flag says which process is meant.
+            findAddresses(roles, isNamed() ? running : sockets(List.of(Role.values())));
         }
     }
 
@@ -91,7 +92,7 @@ public final class ProcessSearch {
     }
 
     public static ProcessSearch of(LoadedConfig loaded, Role role) {
-        return new ProcessSearch(loaded, List.of(role), any -> directories(loaded, role));
+        return new ProcessSearch(loaded, List.of(role), each -> directories(loaded, each));
     }
 
     /** Returns the state directories that a local process with the given role might use. */

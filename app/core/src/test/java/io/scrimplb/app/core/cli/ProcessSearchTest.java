@@ -30,6 +30,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Which process a command asks, and whom it believes. */
 class ProcessSearchTest {
@@ -125,6 +127,18 @@ class ProcessSearchTest {
         start("b", Role.BACKEND, withoutAddress("b"));
 
         assertThat(search(withoutAddress("a")).one()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"LOAD_BALANCER, BACKEND", "BACKEND, LOAD_BALANCER"})
+    void theConfiguredAddressDoesNotLeadToAProcessWithTheOtherRole(Role running, Role wanted) throws Exception {
+        LoadedConfig config =
+                file("shared", "{\"admin-address\": \"127.0.0.1:%d\"}".formatted(RefusingAddress.portForLater()));
+        start("running", running, config);
+
+        assertThat(new ProcessSearch(config, List.of(wanted), role -> List.of(state)).one())
+                .isEmpty();
+        assertThat(asked(config)).isEqualTo("running");
     }
 
     @Test
