@@ -72,17 +72,15 @@ public final class ProcessSearch {
         this.loaded = loaded;
         this.admin = loaded.config().admin();
         this.directories = directories;
-        List<Candidate> running = sockets(roles);
-        chosen(running)
+        chosen(sockets(roles))
                 .forEach(candidate -> found.add(new Found(
                         candidate.role(), candidate.client(), candidate.socket().description())));
         if (found.isEmpty()) {
-            if (isNamed()) {
-                // The user asked for a specific address, so leave the local socket failures out of any error message.
-                misses.clear();
-            }
-            // A configured address may belong to the other role, whereas the flag says which process is meant.
-            findAddresses(roles, isNamed() ? running : sockets(List.of(Role.values())));
+            // An error message names only the sockets of the wanted roles, and none if the user asked for an address.
+            Set<String> reported = isNamed() ? Set.of() : Set.copyOf(misses);
+            List<Candidate> ofEitherRole = sockets(List.of(Role.values()));
+            misses.retainAll(reported);
+            findAddresses(roles, ofEitherRole);
         }
     }
 
@@ -171,10 +169,7 @@ public final class ProcessSearch {
                 roles.stream().flatMap(role -> directories.apply(role).stream()).toList());
         for (Role role : admin.address().isPresent() ? roles.subList(0, 1) : roles) {
             admin.addressFor(role)
-                    // Skip an address if we already know that it belongs to the wrong process. For example, another
-                    // backend on this machine may be using the default address.
-                    .filter(address ->
-                            others.stream().noneMatch(other -> other.socket().hasAddress(address.toString())))
+                    .filter(address -> !belongsToAnother(address, others))
                     .map(address -> isNamed()
                             ? AdminClient.named(address, admin.token())
                             : AdminClient.guessed(address, trusted))
@@ -185,6 +180,15 @@ public final class ProcessSearch {
             roles.forEach(
                     role -> misses.add("a socket in " + directories.apply(role).get(0)));
         }
+    }
+
+    /** The address may belong to a process with the other role, or to a backend with another configuration file. */
+    private boolean belongsToAnother(HostPort address, List<Candidate> others) {
+        boolean taken = others.stream().anyMatch(other -> other.socket().hasAddress(address.toString()));
+        if (taken) {
+            misses.add(address + " (it belongs to another process of Scrimp LB)");
+        }
+        return taken;
     }
 
     /**

@@ -131,14 +131,17 @@ class ProcessSearchTest {
 
     @ParameterizedTest
     @CsvSource({"LOAD_BALANCER, BACKEND", "BACKEND, LOAD_BALANCER"})
-    void theConfiguredAddressDoesNotLeadToAProcessWithTheOtherRole(Role running, Role wanted) throws Exception {
-        LoadedConfig config =
-                file("shared", "{\"admin-address\": \"127.0.0.1:%d\"}".formatted(RefusingAddress.portForLater()));
-        start("running", running, config);
+    void anAddressDoesNotLeadToAProcessWithTheOtherRole(Role running, Role wanted) throws Exception {
+        String address = "127.0.0.1:" + RefusingAddress.portForLater();
+        LoadedConfig configured = file("shared", "{\"admin-address\": \"%s\"}".formatted(address));
+        start("running", running, configured);
 
-        assertThat(new ProcessSearch(config, List.of(wanted), role -> List.of(state)).one())
-                .isEmpty();
-        assertThat(asked(config)).isEqualTo("running");
+        for (LoadedConfig config : List.of(configured, load(Optional.empty(), Optional.of(address)))) {
+            ProcessSearch search = new ProcessSearch(config, List.of(wanted), role -> List.of(state));
+            assertThat(search.one()).isEmpty();
+            assertThat(search.places()).isEqualTo(address + " (it belongs to another process of Scrimp LB)");
+            assertThat(asked(config)).isEqualTo("running");
+        }
     }
 
     @Test
