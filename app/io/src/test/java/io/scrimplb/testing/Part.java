@@ -22,6 +22,9 @@ public final class Part {
     /** Depends on how quickly something happens in real time, and therefore needs a quiet machine. */
     public static final String TIMING = "timing";
 
+    /** Runs newly generated sequences of events, for as long as it is told. */
+    public static final String PROTECTION = "protection";
+
     /** Fits no other part, but takes too long to run after every change. */
     public static final String SCENARIOS = "scenarios";
 

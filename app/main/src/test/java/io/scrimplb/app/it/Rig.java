@@ -330,10 +330,20 @@ final class Rig implements AfterEachCallback {
         boolean failed = context.getExecutionException().isPresent();
         if (failed) {
             System.out.println("What the processes of " + context.getDisplayName() + " said:");
-            processes.forEach(process -> System.out.println(process.report()));
+            printOutput();
         }
+        finish(failed);
+    }
+
+    void printOutput() {
+        processes.forEach(process -> System.out.println(process.report()));
+    }
+
+    /** Ends everything that was started. Unless the test has failed, no process may have printed a stack trace. */
+    void finish(boolean failed) {
         // All of them, even if one fails: what runs on would disturb the test that gets its ports.
         assertAll("closing", started.stream().map(resource -> (Executable) resource::close));
+        started.clear();
         Ports.release();
         List<String> traces = new ArrayList<>();
         for (Scrimp process : processes) {
@@ -344,7 +354,6 @@ final class Rig implements AfterEachCallback {
         if (!failed) {
             assertThat(traces).as("processes that printed a stack trace").isEmpty();
         }
-        started.clear();
         processes.clear();
     }
 
