@@ -1,29 +1,53 @@
 package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.registry.StaticBackend;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Host names of static applications while DNS answers change. */
 class StaticBackendsTest {
     private final Map<String, List<String>> dns = new ConcurrentHashMap<>();
     private final List<List<StaticBackend>> changes = new ArrayList<>();
-    private final StaticBackends backends = new StaticBackends(this::lookUp, changes::add);
+    private final ManualWorker timers = new ManualWorker();
+    private final AddressRange containers = new AddressRange(at("172.18.0.1").getAddress(), 16);
+
+    /** Runs the lookups. A test that replaces it makes them hang. */
+    private Executor lookups = Runnable::run;
+
+    private final StaticBackends backends = new StaticBackends(
+            new WatchedHosts(
+                    this::lookUp,
+                    StaticBackends::chooseFamily,
+                    address -> Optional.of(containers).filter(network -> network.contains(address)),
+                    timers,
+                    lookup -> lookups.execute(lookup)),
+            changes::add);
 
     private InetAddress[] lookUp(String name) throws UnknownHostException {
         List<String> found = dns.get(name);
@@ -41,7 +65,9 @@ class StaticBackendsTest {
     }
 
     private List<InetSocketAddress> use(String... hosts) {
-        return backends.use(() -> shop(hosts)).get(0).addresses();
+        backends.useSoon(() -> shop(hosts));
+        timers.runDue();
+        return last();
     }
 
     private static List<Application> shop(String... hosts) {
@@ -69,7 +95,8 @@ class StaticBackendsTest {
     void theAddressFamilyAtWhichTheApplicationListensIsUsed() throws Exception {
         dns.put("localhost", List.of("::1", "127.0.0.1"));
         try (var application = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-            backends.use(() -> List.of(shop("localhost").get(0).withPort(application.getLocalPort())));
+            backends.useSoon(() -> List.of(shop("localhost").get(0).withPort(application.getLocalPort())));
+            timers.runDue();
 
             assertThat(last()).containsExactly((InetSocketAddress) application.getLocalSocketAddress());
         }
@@ -82,12 +109,12 @@ class StaticBackendsTest {
         int before = changes.size();
 
         dns.put("shop.test", List.of("192.0.2.2", "192.0.2.1"));
-        backends.lookUp();
+        timers.advance(WatchedHosts.PAUSE);
         assertThat(changes).as("another order is no change").hasSize(before);
 
         dns.put("shop.test", List.of("192.0.2.3"));
-        backends.lookUp();
-        backends.lookUp();
+        timers.advance(WatchedHosts.PAUSE);
+        timers.advance(WatchedHosts.PAUSE);
         assertThat(changes).hasSize(before + 1);
         assertThat(last()).containsExactly(at("192.0.2.3"));
     }
@@ -99,10 +126,62 @@ class StaticBackendsTest {
         int before = changes.size();
         dns.clear();
 
-        backends.lookUp();
+        timers.advance(WatchedHosts.PAUSE);
 
         assertThat(changes).hasSize(before);
         assertThat(use("shop.test")).as("after a reload").containsExactly(at("192.0.2.1"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"shop, 192.0.2.1", "shop, 172.18.0.2", "shop.web, 172.18.0.2"})
+    void aNameThatMayBeAContainersLosesItsAddressWithItsAnswer(String name, String address) {
+        dns.put(name, List.of(address));
+        assertThat(use(name)).containsExactly(at(address));
+
+        dns.clear();
+        timers.advance(WatchedHosts.PAUSE);
+        assertThat(last()).singleElement().matches(InetSocketAddress::isUnresolved);
+
+        dns.put(name, List.of(address));
+        timers.advance(WatchedHosts.PAUSE);
+        assertThat(last()).containsExactly(at(address));
+    }
+
+    @Test
+    void whileLookupsHangOnlyAnAddressOnAContainerNetworkIsGivenUp() {
+        dns.put("shop", List.of("172.18.0.2"));
+        dns.put("nas", List.of("192.0.2.1"));
+        use("shop", "nas");
+        List<Runnable> hanging = new ArrayList<>();
+        lookups = hanging::add;
+
+        timers.advance(WatchedHosts.PAUSE.plus(WatchedHosts.CONTAINER_WAIT));
+        assertThat(last()).filteredOn(address -> !address.isUnresolved()).containsExactly(at("192.0.2.1"));
+
+        timers.advance(Duration.ofMinutes(1));
+        assertThat(hanging).as("one lookup for each name").hasSize(2).allSatisfy(Runnable::run);
+        timers.runDue();
+        assertThat(last()).containsExactly(at("172.18.0.2"), at("192.0.2.1"));
+    }
+
+    @Test
+    void aSlowNameDoesNotDelayTheOthers() {
+        var answered = new CompletableFuture<Boolean>();
+        var latest = new AtomicReference<List<InetSocketAddress>>(List.of());
+        String[] names = IntStream.range(0, 20).mapToObj(i -> "slow" + i).toArray(String[]::new);
+        names[10] = "shop";
+        dns.put("shop", List.of("192.0.2.1"));
+        try (var tested = new StaticBackends(
+                name -> name.equals("shop") || answered.join() ? lookUp(name) : null,
+                applications -> latest.set(applications.get(0).addresses()))) {
+            tested.use(() -> shop("shop"));
+            tested.useSoon(() -> shop(names));
+            await().until(() -> latest.get().contains(at("192.0.2.1")));
+            dns.put("shop", List.of("192.0.2.2"));
+            await().until(() -> latest.get().contains(at("192.0.2.2")));
+        } finally {
+            answered.complete(true);
+        }
     }
 
     @Test
@@ -110,32 +189,26 @@ class StaticBackendsTest {
         assertThat(use("shop.test").get(0).isUnresolved()).isTrue();
 
         dns.put("shop.test", List.of("192.0.2.1"));
-        backends.lookUp();
+        timers.advance(WatchedHosts.PAUSE);
 
         assertThat(last()).containsExactly(at("192.0.2.1"));
     }
 
     @Test
     void aFullHeapDoesNotEndTheLookUps() {
-        AtomicBoolean full = new AtomicBoolean();
-        StaticBackends tested = new StaticBackends(
+        AtomicInteger calls = new AtomicInteger();
+        var latest = new AtomicReference<List<InetSocketAddress>>(List.of());
+        dns.put("shop.test", List.of("192.0.2.1"));
+        try (var tested = new StaticBackends(
                 name -> {
-                    if (full.get()) {
+                    if (calls.incrementAndGet() == 1) {
                         throw new OutOfMemoryError("in a test");
                     }
                     return lookUp(name);
                 },
-                changes::add);
-        dns.put("shop.test", List.of("192.0.2.1"));
-        tested.use(() -> shop("shop.test"));
-        full.set(true);
-
-        tested.use(() -> shop("shop.test"));
-        full.set(false);
-        dns.put("shop.test", List.of("192.0.2.2"));
-        tested.use(() -> shop("shop.test"));
-
-        assertThat(last()).containsExactly(at("192.0.2.2"));
-        tested.close();
+                applications -> latest.set(applications.get(0).addresses()))) {
+            tested.use(() -> shop("shop.test"));
+            await().until(() -> latest.get().contains(at("192.0.2.1")));
+        }
     }
 }

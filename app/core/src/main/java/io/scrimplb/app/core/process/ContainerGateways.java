@@ -1,17 +1,23 @@
 package io.scrimplb.app.core.process;
 
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 
 /**
  * The gateways of the container in which this process runs. If the engine relays a published port instead of
@@ -21,6 +27,9 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class ContainerGateways {
     /** Whether the image runs in a network of its own, and not in the host's. Its entry script finds that out. */
     public static final boolean IS_BRIDGED = Boolean.getBoolean("scrimp.bridged");
+
+    /** The bridges that Docker and Podman create on a host. */
+    private static final Pattern BRIDGE = Pattern.compile("docker.*|br-[0-9a-f]{12}|(cni-)?podman.*");
 
     /** Number of private addresses for which the answer is remembered. */
     private static final int MAX_CHECKED = 1024;
@@ -36,6 +45,22 @@ public final class ContainerGateways {
     public ContainerGateways(Path tables) {
         this.tables = tables;
         var unused = read();
+    }
+
+    /** Returns the container network that this process shares with an address, if any. Reads the network interfaces. */
+    public static Optional<AddressRange> networkOf(InetAddress address) {
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .filter(link -> IS_BRIDGED || BRIDGE.matcher(link.getName()).matches())
+                    .flatMap(link -> link.getInterfaceAddresses().stream())
+                    .filter(own -> own.getNetworkPrefixLength() > 0
+                            && !own.getAddress().equals(address))
+                    .map(own -> new AddressRange(own.getAddress(), own.getNetworkPrefixLength()))
+                    .filter(network -> network.contains(address))
+                    .findFirst();
+        } catch (SocketException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /**

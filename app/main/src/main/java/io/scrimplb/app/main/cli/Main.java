@@ -5,6 +5,7 @@ import io.scrimplb.app.core.cli.RoleRunner;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.util.function.Function;
 
 /** The entry point of the program. */
@@ -78,6 +79,10 @@ public final class Main {
         setDefault(FLIGHT_RECORDER_EVENTS, "false");
         setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
         setDefault(NO_CLOSURES, "true");
+        // A remembered answer can lead to the next container that has got the address, and a remembered failure delays
+        // a container that has just started.
+        Security.setProperty("networkaddress.cache.ttl", "0");
+        Security.setProperty("networkaddress.cache.negative.ttl", "0");
         if (System.getProperty(SystemTrust.BUNDLE) != null && System.getProperty("javax.net.ssl.trustStore") == null) {
             SystemTrust.install();
         }

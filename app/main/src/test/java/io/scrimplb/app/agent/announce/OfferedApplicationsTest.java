@@ -9,6 +9,7 @@ import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.TunnelMode;
@@ -37,7 +38,12 @@ final class OfferedApplicationsTest {
     private final OfferedApplications announcement = new OfferedApplications(
             List.of("directory"),
             local,
-            new WatchedHosts(this::lookUp, lookups),
+            new WatchedHosts(
+                    this::lookUp,
+                    OfferedApplications::chooseAddress,
+                    address -> Optional.empty(),
+                    lookups,
+                    Runnable::run),
             Optional.empty(),
             null,
             TunnelMode.ON);

@@ -140,6 +140,11 @@ public record Application(
         return isContainer() || namesContainer();
     }
 
+    /** Returns whether the endpoint's address is on a container network of its machine. */
+    public boolean isOnContainerNetwork() {
+        return endpoint != null && endpoint.network() != null;
+    }
+
     /** Returns whether both applications have the same listen port, protocol, domains and paths. */
     public boolean hasRoutesOf(Application other) {
         return Objects.equals(listenPort, other.listenPort)

@@ -287,8 +287,10 @@ final class Admission {
         boolean tcp = definition.application().protocol().usesTcp();
         return switch (definition.source().presence()) {
             case PRESENT, SUSPECTED, LEAVING -> addresses;
+            // Nobody would tell us when the engine gives an address on a container network to another container.
             case ABSENT ->
                 addresses.stream()
+                        .filter(address -> !definition.application().isOnContainerNetwork())
                         .filter(address -> !(tcp && settings.unreachable().contains(address)))
                         .toList();
             case LOST -> List.of();

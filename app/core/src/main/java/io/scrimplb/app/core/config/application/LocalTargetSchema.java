@@ -136,7 +136,7 @@ public final class LocalTargetSchema {
                             "addresses", new ScalarType<>("URL, host:port or unix:PATH", LocalTargetSchema::address)),
                     "Address on which the application listens: a URL such as http://wiki:3000, HOST:PORT or unix:PATH."
                             + " Use this key instead of 'port'. Each address in a"
-                            + " list is one endpoint. Host names are resolved on this machine, and DNS changes are picked up.")
+                            + " list is one endpoint. Host names are resolved on this machine every second.")
             .alias("addresses");
 
     static final Key<String> CONTAINER = Key.of(

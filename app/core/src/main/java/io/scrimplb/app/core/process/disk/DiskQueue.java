@@ -120,7 +120,7 @@ public final class DiskQueue implements Executor {
         this(name, timeout, MAX_THREADS);
     }
 
-    private DiskQueue(String name, Duration timeout, int maxThreads) {
+    public DiskQueue(String name, Duration timeout, int maxThreads) {
         this.name = name;
         this.timeoutNanos = timeout.toNanos();
         this.maxThreads = maxThreads;

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LoadBalancerAddresses;
@@ -107,7 +108,7 @@ public final class HostedApplications {
         var offered = new OfferedApplications(
                 sources.stream().map(ApplicationSource::name).toList(),
                 local,
-                new WatchedHosts(InetAddress::getAllByName, Worker.named("host-lookups")),
+                new WatchedHosts(InetAddress::getAllByName, OfferedApplications::chooseAddress),
                 containers,
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);

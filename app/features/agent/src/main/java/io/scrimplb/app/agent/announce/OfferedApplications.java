@@ -15,9 +15,12 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.LocalApplications;
 import io.scrimplb.app.routing.planner.LocalUpstream;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.transport.Prober;
+import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -343,9 +346,9 @@ final class OfferedApplications {
         if (endpoint == null || host == null) {
             return application;
         }
-        var target = new HostPort(host, application.applicationPort());
-        Optional<InetAddress> address = hosts.address(target);
-        if (hosts.isUnknown(target)) {
+        WatchedHosts.Resolution resolution = hosts.resolution(new HostPort(host, application.applicationPort()));
+        Optional<InetAddress> address = resolution.addresses().stream().findFirst();
+        if (resolution.failing()) {
             AgentProblem unknown = ContainerGateways.IS_BRIDGED
                     ? AgentProblem.APPLICATION_HOST_OUTSIDE_NETWORK
                     : AgentProblem.APPLICATION_HOST_UNKNOWN;
@@ -358,7 +361,19 @@ final class OfferedApplications {
         return address.isEmpty() || reserved.isPresent()
                 ? application.at(Application.NO_PORT, endpoint.at(null, null))
                 : application.at(
-                        application.applicationPort(), endpoint.at(address.get().getHostAddress(), endpoint.network()));
+                        application.applicationPort(),
+                        endpoint.at(
+                                address.get().getHostAddress(),
+                                resolution.network().orElse(endpoint.network())));
+    }
+
+    /** Chooses an address of a host name at which the application listens, preferably the present one or else IPv4. */
+    static List<InetAddress> chooseAddress(List<InetAddress> answer, List<InetAddress> present, int port) {
+        List<InetAddress> ordered = answer.stream()
+                .sorted(Comparator.comparing((InetAddress address) -> !present.contains(address))
+                        .thenComparing(address -> !(address instanceof Inet4Address)))
+                .toList();
+        return List.of(Prober.choose(ordered, port));
     }
 
     /**

@@ -100,6 +100,9 @@ final class ContainerTable {
 
         private final Map<Integer, NetworkPath> networkPaths = new HashMap<>();
 
+        /** The keys of {@link #networkPaths} that are UDP ports. */
+        private final Set<Integer> udpPorts = new HashSet<>();
+
         /** The addresses that were tried without success, keyed by container port. */
         private final Map<Integer, List<NetworkPath>> tried = new HashMap<>();
 
@@ -358,6 +361,18 @@ final class ContainerTable {
         return ports;
     }
 
+    /** Returns the TCP ports that have an address. */
+    Map<Port, NetworkPath> reached() {
+        Map<Port, NetworkPath> reached = new HashMap<>();
+        entries.values()
+                .forEach(entry -> entry.networkPaths.forEach((number, path) -> {
+                    if (!entry.udpPorts.contains(number)) {
+                        reached.put(new Port(entry.container, number, false), path);
+                    }
+                }));
+        return reached;
+    }
+
     /** Sets the ports to reach in addition to those that labels name. */
     void setTargets(Set<ContainerTarget> next) {
         targets = next;
@@ -402,6 +417,9 @@ final class ContainerTable {
         Entry entry = entries.get(port.container().id());
         if (entry != null && entry.isUp() && entry.container.equals(port.container())) {
             entry.tried.put(port.number(), tried);
+            if (port.udp()) {
+                entry.udpPorts.add(port.number());
+            }
             found.ifPresent(networkPath -> entry.networkPaths.put(port.number(), networkPath));
         }
     }

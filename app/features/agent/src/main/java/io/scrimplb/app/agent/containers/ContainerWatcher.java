@@ -56,7 +56,8 @@ import org.jspecify.annotations.Nullable;
  * Watches Docker or Podman, and reports the applications defined by containers.
  *
  * <p>Each container event triggers a query for the container's current state. A stop event also takes the container out
- * of service immediately. While Docker or Podman is unreachable, the last known state is kept.
+ * of service immediately. While Docker or Podman is unreachable, the last known state is kept, but a container's
+ * address is used only until a connection to it fails.
  *
  * <p>Thread-safe. All state belongs to one worker thread, which makes only non-blocking requests.
  */
@@ -83,6 +84,12 @@ public final class ContainerWatcher implements AutoCloseable {
      * waiting.
      */
     private static final Backoff SEARCH = Backoff.ofMillis(10, 80);
+
+    /**
+     * How often to connect to each container while the engine is away. Giving an address to another container takes longer,
+     * so one attempt fails in between.
+     */
+    private static final Duration OUTAGE_PROBE = Duration.ofMillis(200);
 
     private static final int MAX_INSPECTIONS = 8;
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9_.-]{0,127}");
@@ -311,10 +318,28 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     private void lost(Problem problem) {
+        if (listed) {
+            polls.cancel();
+            polls = worker.every(OUTAGE_PROBE, this::probeKnownAddresses);
+        }
         listed = false;
         outage = Optional.of(problem);
         worker.after(RECONNECT.after(++failures), this::connect);
         update();
+    }
+
+    private void probeKnownAddresses() {
+        table.reached().forEach((port, path) -> {
+            var unused = engine.probe(path.address(), path.forwarded())
+                    .thenAcceptAsync(
+                            answer -> {
+                                if (answer != Answer.OPEN && !listed) {
+                                    table.interrupted(port.container().id());
+                                    update();
+                                }
+                            },
+                            worker);
+        });
     }
 
     /**
@@ -324,8 +349,6 @@ public final class ContainerWatcher implements AutoCloseable {
      */
     private void describeEngine(boolean isPodman) {
         podman = isPodman;
-        polls.cancel();
-        polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::poll);
         var unused = engine.get("/info")
                 .thenApply(json -> Json.read(json, Info.class))
                 .whenCompleteAsync(
@@ -336,12 +359,6 @@ public final class ContainerWatcher implements AutoCloseable {
                             list();
                         },
                         worker);
-    }
-
-    private void poll() {
-        if (listed) {
-            list();
-        }
     }
 
     private void planTick() {
@@ -425,6 +442,10 @@ public final class ContainerWatcher implements AutoCloseable {
                 firstScanDone = true;
                 update();
             });
+        }
+        if (!listed) {
+            polls.cancel();
+            polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::list);
         }
         listed = true;
         failures = 0;
@@ -561,6 +582,10 @@ public final class ContainerWatcher implements AutoCloseable {
                 .thenAcceptAsync(
                         found -> {
                             table.searched(port, networkPaths, found);
+                            if (!listed) {
+                                // Without the engine, nothing tells us whose address this is by now.
+                                table.interrupted(port.container().id());
+                            }
                             if (found.isPresent()) {
                                 searches.remove(port);
                             } else {

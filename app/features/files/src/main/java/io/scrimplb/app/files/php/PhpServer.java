@@ -201,7 +201,7 @@ public final class PhpServer {
         }
     }
 
-    /** Looks up the host of php-fpm, which may block. The JDK caches the result for 30 s. */
+    /** Looks up the host of php-fpm, which may block. */
     private List<InetSocketAddress> resolveHost() throws IOException {
         InetSocketAddress host = (InetSocketAddress) address;
         return Stream.of(InetAddress.getAllByName(host.getHostString()))
