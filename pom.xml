@@ -67,6 +67,10 @@
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
+    <!-- The time limit for all integration tests of a process together; 0 for none. -->
+    <scrimp.it.seconds>3600</scrimp.it.seconds>
+    <!-- How often an integration test that has failed is run again. -->
+    <scrimp.it.reruns>1</scrimp.it.reruns>
     <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/full selects the others. -->
     <groups>none()</groups>
     <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->
@@ -503,10 +507,10 @@
             <!-- One fork per core, because each test starts several processes. -->
             <forkCount>1C</forkCount>
             <!-- The summary at the end of the build names a test that passed only when rerun. Unit tests are never rerun. -->
-            <rerunFailingTestsCount>1</rerunFailingTestsCount>
+            <rerunFailingTestsCount>${scrimp.it.reruns}</rerunFailingTestsCount>
             <runOrder>alphabetical</runOrder>
             <!-- For all tests of a process together. Each test has its own limit. -->
-            <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${scrimp.it.seconds}</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
         <plugin>

@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.endpoint;
 
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -79,14 +79,8 @@ public final class Endpoint {
 
     /** Returns whether both endpoints lead to the same port, directory or Unix socket on the same host. */
     public boolean isSameProgramAs(Endpoint other) {
-        InetAddress host = address().getAddress();
-        InetAddress otherHost = other.address().getAddress();
-        if (!host.equals(otherHost) && !(host.isLoopbackAddress() && otherHost.isLoopbackAddress())) {
-            return false;
-        }
-        return content.isPresent() && other.content.isPresent()
-                ? content.get().id().equals(other.content.get().id())
-                : address().getPort() == other.address().getPort();
+        return EndpointSpec.Server.of(address(), content)
+                .equals(EndpointSpec.Server.of(other.address(), other.content));
     }
 
     /** Returns the endpoint's relative share of the requests. An endpoint with weight 0 receives no new clients. */

@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -289,8 +290,9 @@ final class DestinationCheck {
 
     /**
      * Returns whether {@code other} leads to the same server as this request, but under a different application name.
-     * If either application has no endpoints to compare, we guess from the URLs. For example, {@code /shop/admin}
-     * probably shares a server with {@code /shop/}.
+     * If either application has no endpoints to compare, it counts as the same server, unless {@code other} is the root
+     * of another site and is not known to share its server. Otherwise a stopped application at {@code /} would lock all
+     * applications of its host.
      *
      * @param other the route to test, such as {@code /shop/admin}
      * @param ofSite the route that encloses it, such as {@code /shop/}
@@ -301,9 +303,12 @@ final class DestinationCheck {
         }
         Upstream own = upstreamOf(route);
         Upstream ofOther = upstreamOf(other);
-        return ofOther.endpoints().isEmpty() || own.endpoints().isEmpty()
-                ? isOwn(ofSite)
-                : ofOther.sharesProgramWith(own);
+        if (!ofOther.endpoints().isEmpty() && !own.endpoints().isEmpty()) {
+            return ofOther.sharesProgramWith(own);
+        }
+        return ofSite == null
+                || !ofSite.upstream().name().equals(ofOther.name())
+                || Objects.requireNonNull(other.filters()).sharesServer();
     }
 
     /**

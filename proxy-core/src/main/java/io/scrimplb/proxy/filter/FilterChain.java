@@ -185,7 +185,7 @@ public final class FilterChain {
                 .sorted(Comparator.comparingInt(FilterChain::phase))
                 .toList();
         List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
-        boolean knowsAllRewrites = true;
+        boolean knowsAllRewrites = !ordered.contains(ClosedFilter.DEFINITION_GONE);
         List<LocalContent.Replacement> ofChildren = List.of();
         if (!children.isEmpty()) {
             LocalContent.Rewrites below = ChildRewrites.below(ordered, children);
@@ -614,6 +614,11 @@ public final class FilterChain {
 
     public RequestFilter get(int index) {
         return filters[index];
+    }
+
+    /** Returns whether the chain contains a {@link SharedServer}. */
+    public boolean sharesServer() {
+        return bySpec.containsKey(new SharedServer());
     }
 
     /** Returns whether the chain contains a {@link TemporaryRedirect}. */

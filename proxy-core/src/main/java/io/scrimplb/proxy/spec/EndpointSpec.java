@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.spec;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 
@@ -43,6 +44,21 @@ public record EndpointSpec(
      * name never receives requests.
      */
     public static final String STOPPED = "[stopped]";
+
+    /**
+     * Identifies the program behind an endpoint, which several applications may share.
+     *
+     * @param target its port, or the ID of its directory or Unix socket
+     */
+    public record Server(InetAddress host, String target) {
+        public static Server of(InetSocketAddress address, Optional<LocalContent> content) {
+            InetAddress host = address.getAddress();
+            InetAddress canonical = TunnelAddress.is(host) ? TunnelAddress.canonical(host) : host;
+            return new Server(
+                    host.isLoopbackAddress() ? InetAddress.getLoopbackAddress() : canonical,
+                    content.map(LocalContent::id).orElseGet(() -> Integer.toString(address.getPort())));
+        }
+    }
 
     /** An endpoint without a name. */
     public EndpointSpec(

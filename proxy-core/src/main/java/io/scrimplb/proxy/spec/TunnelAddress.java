@@ -20,7 +20,18 @@ public final class TunnelAddress {
     /** Mask for the host number, which identifies a container or other host behind a backend. */
     private static final long HOST_BITS = 0x0000_ffff_ffff_ffffL;
 
+    /**
+     * The number of low bits of a host number that tell the definitions of one host apart. The other bits follow from the
+     * host's address, and are 0 for the backend's own machine.
+     */
+    public static final int DEFINITION_BITS = 24;
+
     private TunnelAddress() {}
+
+    /** Returns an address that is the same for all synthetic addresses that lead to one host. */
+    static InetAddress canonical(InetAddress address) {
+        return behind(address, hostOf(address) >>> DEFINITION_BITS << DEFINITION_BITS);
+    }
 
     /**
      * Returns the synthetic IPv6 address of a backend.

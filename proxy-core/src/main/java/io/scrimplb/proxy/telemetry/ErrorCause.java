@@ -33,6 +33,8 @@ public enum ErrorCause {
     MAINTENANCE("maintenance"),
     /** A filter of the application is not valid, so the application is not served. */
     BAD_FILTER("bad-filter"),
+    /** The route may have to be protected, and this load balancer does not know how. */
+    CLOSED("closed"),
     UNKNOWN_HOST("unknown-host"),
     NO_APPLICATIONS("no-applications"),
     NO_ENDPOINT("no-endpoint"),

@@ -54,6 +54,7 @@ final class Installation implements AutoCloseable {
     /** The documents that may be on only one disk, empty if deleted. The operator saves them again if that disk is lost. */
     private final Map<String, Optional<ObjectNode>> unreplicated = new LinkedHashMap<>();
 
+    private final List<String> performed = new ArrayList<>();
     private Instant vacantUntil = Instant.MIN;
     private int renames;
 
@@ -74,10 +75,16 @@ final class Installation implements AutoCloseable {
         start("b");
         members.start("lb1");
         for (Step step : steps) {
+            performed.add(Instant.now() + " " + step);
             perform(step);
             strangers.watch(PACE);
         }
         calm();
+    }
+
+    /** Returns the steps that have been begun, each with its time. */
+    List<String> performed() {
+        return performed;
     }
 
     private void perform(Step step) throws Exception {
@@ -103,7 +110,7 @@ final class Installation implements AutoCloseable {
             case "tunnel" -> setTunnel(step.word(1));
             case "invite" -> invite(step.word(1), step.word(2).equals("reachable"));
             case "restore" -> restore(step.word(1));
-            case "cut" -> members.links.cut(step.word(1), step.word(2), 0);
+            case "cut" -> members.links.cut(step.word(1), step.word(2));
             case "repair" -> members.links.repair();
             case "calm" -> calm();
             default -> throw new IllegalArgumentException("unknown step: " + step);
@@ -416,9 +423,12 @@ final class Installation implements AutoCloseable {
         saveAgain(inviter);
         members.invite(balancer, inviter);
         if (!reachable) {
-            members.links.cut(inviter, balancer, 1);
+            members.links.cut(inviter, balancer);
+            members.links.spareNextConnectionOf(balancer);
         }
         members.start(balancer);
+        // It makes its first clients wait. What matters is how it answers them in the end.
+        strangers.visit(balancer, members.httpPorts().get(balancer), Intent.URLS.get(0));
     }
 
     private void restore(String balancer) throws Exception {

@@ -27,7 +27,7 @@ final class Intent {
     record Route(String site, String prefix) {}
 
     record Url(String site, String path) {
-        /** The path that the server receives. */
+        /** The path that the server receives if {@code /v1} is defined. */
         String forwarded() {
             return path.replaceFirst("^/v1", "");
         }
@@ -162,14 +162,16 @@ final class Intent {
     }
 
     private boolean covers(Lock lock, Url url) {
-        String forwarded = url.forwarded().toLowerCase(Locale.ROOT);
         if (lock.route().equals(EVERYWHERE)) {
             return true;
         }
+        Optional<Route> entrance = routeOf(url.site(), url.path());
+        boolean stripped =
+                entrance.filter(route -> route.prefix().equals("/v1")).isPresent();
+        String forwarded = (stripped ? url.forwarded() : url.path()).toLowerCase(Locale.ROOT);
         if (!lock.route().site().equals(url.site()) || !(lock.whole() || forwarded.startsWith("/admin/"))) {
             return false;
         }
-        Optional<Route> entrance = routeOf(url.site(), url.path());
         return entrance.equals(Optional.of(lock.route()))
                 || (routeOf(url.site(), forwarded).equals(Optional.of(lock.route()))
                         && entrance.filter(other -> isKnownAsOneServer(other, lock.route()))

@@ -7,6 +7,7 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,8 +28,10 @@ final class Links implements AutoCloseable {
     private final List<ServerSocket> relays = new CopyOnWriteArrayList<>();
     private final Map<Socket, Set<String>> connections = new HashMap<>();
 
-    /** The links that are cut, each with the number of connections that it still lets through. */
-    private final Map<Set<String>, Integer> cut = new HashMap<>();
+    private final Set<Set<String>> cut = new HashSet<>();
+
+    /** The members whose next connection gets through even if its link is cut. */
+    private final Set<String> spared = new HashSet<>();
 
     /** Opens a relay to a member's cluster port, and returns the port to advertise. */
     int relayTo(String member, int port) throws IOException {
@@ -47,10 +50,10 @@ final class Links implements AutoCloseable {
         processes.put(member, pid);
     }
 
-    /** Closes the connections between two members, and refuses all but the next {@code spared} new ones. */
-    synchronized void cut(String first, String second, int spared) throws IOException {
+    /** Closes the connections between two members, and refuses new ones. */
+    synchronized void cut(String first, String second) throws IOException {
         Set<String> link = Set.of(first, second);
-        cut.put(link, spared);
+        cut.add(link);
         for (Map.Entry<Socket, Set<String>> connection : connections.entrySet()) {
             if (connection.getValue().equals(link)) {
                 connection.getKey().close();
@@ -58,8 +61,12 @@ final class Links implements AutoCloseable {
         }
     }
 
+    synchronized void spareNextConnectionOf(String member) {
+        spared.add(member);
+    }
+
     synchronized boolean isCut(String first, String second) {
-        return cut.containsKey(Set.of(first, second));
+        return cut.contains(Set.of(first, second));
     }
 
     synchronized boolean isAnyCut() {
@@ -70,16 +77,17 @@ final class Links implements AutoCloseable {
         cut.clear();
     }
 
-    private synchronized boolean admit(Socket client, Set<String> link) {
+    private synchronized boolean admit(Socket client, String source, String target) {
+        Set<String> link = Set.copyOf(List.of(source, target));
         connections.keySet().removeIf(Socket::isClosed);
         connections.put(client, link);
-        return !cut.containsKey(link) || cut.merge(link, -1, Integer::sum) >= 0;
+        return spared.remove(source) || !cut.contains(link);
     }
 
     private void forward(Socket client, String member, int port) throws IOException {
         try (client) {
             Optional<String> source = ownerOf(client.getPort());
-            if (source.isPresent() && admit(client, Set.copyOf(List.of(source.get(), member)))) {
+            if (source.isPresent() && admit(client, source.get(), member)) {
                 try (Socket server = new Socket(LOOPBACK, port)) {
                     run(() -> copy(server, client));
                     copy(client, server);

@@ -89,7 +89,7 @@ final class Members implements AutoCloseable {
     /** Returns the response to {@code scrimp invite}, and gives the invitation to the member. */
     JsonNode invite(String member, String inviter) throws Exception {
         ObjectNode request = Site.object().put("role", member.equals("backend") ? "backend" : "lb");
-        JsonNode response = call(inviter, "POST", "invitations", request.toString());
+        JsonNode response = Json.parse(call(inviter, "POST", "invitations", request.toString()));
         config(member).put("invitation", response.path("invitation").asText());
         return response;
     }
@@ -188,16 +188,16 @@ final class Members implements AutoCloseable {
     }
 
     /** Like {@link #send}, for a call that must succeed. */
-    JsonNode call(String member, String method, String path, String body) throws Exception {
+    String call(String member, String method, String path, String body) throws Exception {
         HttpResponse<String> response = send(member, method, path, body);
         assertThat(response.statusCode())
                 .as("%s %s at %s: %s", method, path, member, response.body())
                 .isBetween(200, 299);
-        return Json.parse(response.body());
+        return response.body();
     }
 
     JsonNode status(String member) throws Exception {
-        return call(member, "GET", "status", "");
+        return Json.parse(call(member, "GET", "status", ""));
     }
 
     @Override

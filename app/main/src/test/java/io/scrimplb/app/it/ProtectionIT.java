@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +49,13 @@ class ProtectionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"define a / host open; calm"})
+    @ValueSource(
+            strings = {
+                "define a / host open; define b / file open; define b /v1 dotted open; define b /admin label whole; calm;"
+                        + "remove a; delete b /admin",
+                "define a / file open; default file on; invite lb2 reachable; calm;"
+                        + "override a / on lb2; default file off; invite lb1 unreachable"
+            })
     void protectionHoldsInAFixedSequence(String sequence) throws Exception {
         assertThat(violation(Step.parse(sequence), true)).isEmpty();
     }
@@ -70,7 +77,7 @@ class ProtectionIT {
         long seed = Long.getLong("scrimp.test.seed", System.currentTimeMillis());
         do {
             List<Step> steps = Step.generate(seed, LENGTH);
-            Optional<String> violation = violation(steps, false);
+            Optional<String> violation = violation(steps, true);
             System.out.println("seed " + seed + ": " + violation.orElse("passed") + "\n    " + Step.text(steps));
             if (violation.isPresent() && !Boolean.getBoolean("go-on")) {
                 throw new AssertionError(
@@ -101,16 +108,18 @@ class ProtectionIT {
 
     private Optional<String> violation(List<Step> steps, boolean withLogs) throws Exception {
         Rig rig = new Rig();
+        Installation installation = rig.closing(new Installation(rig, Files.createTempDirectory(directory, "")));
         try {
-            rig.closing(new Installation(rig, Files.createTempDirectory(directory, "")))
-                    .run(steps);
+            installation.run(steps);
             rig.finish(false);
             return Optional.empty();
-        } catch (AssertionError violation) {
+        } catch (AssertionError | ConditionTimeoutException violation) {
             if (withLogs) {
+                installation.performed().forEach(System.out::println);
                 rig.printOutput();
             }
-            return Optional.of(violation.getMessage().strip());
+            return Optional.of(violation.getMessage().strip() + " (after "
+                    + installation.performed().size() + " steps)");
         } finally {
             rig.finish(true);
         }

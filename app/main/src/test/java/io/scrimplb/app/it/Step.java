@@ -35,11 +35,12 @@ record Step(List<String> words) {
             2 (terminate|kill|boot) (lb1|lb2|backend)
             2 (terminate|kill) lb1; boot lb1
             1 tunnel (auto|on|off)
-            3 invite (lb1|lb2|lb2|lb2) (reachable|unreachable)
+            3 invite (lb1|lb2|lb2) (reachable|unreachable)
+            2 invite lb2 reachable; (calm|repair); invite lb1 (reachable|unreachable)
             1 restore (lb1|lb2)
             2 cut (lb1 lb2|lb1 backend|lb2 backend)
             1 repair
-            2 calm
+            1 calm
             """.formatted(DEFINE)
             .lines()
             .flatMap(line -> Stream.generate(() -> line.substring(2)).limit(line.charAt(0) - '0'))
@@ -61,9 +62,15 @@ record Step(List<String> words) {
         Random random = new Random(new Random(seed).nextLong());
         List<Step> steps = new ArrayList<>();
         List<String> routes = new ArrayList<>();
+        // Each sequence omits some kinds of steps, so that the others meet more often (Groce et al., "Swarm testing",
+        // 2012).
+        List<String> omitted =
+                KINDS.stream().distinct().filter(kind -> random.nextInt(3) == 0).toList();
+        List<String> kinds =
+                KINDS.stream().filter(kind -> !omitted.contains(kind)).toList();
         int definitions = 3 + random.nextInt(4);
         while (steps.size() < length) {
-            String kind = steps.size() < definitions ? DEFINE : pick(KINDS, random);
+            String kind = steps.size() < definitions ? DEFINE : pick(kinds, random);
             String chosen = CHOICE.matcher(kind)
                     .replaceAll(choice -> pick(List.of(choice.group(1).split("\\|")), random));
             for (Step step : parse(routes.isEmpty() ? chosen : chosen.replace("APP", pick(routes, random)))) {

@@ -72,7 +72,7 @@ final class RegistryTablesHistoryTest {
         var route = new Route(Route.Kind.HTTP, Route.UNKNOWN_PORT, name + ".test", "/admin");
         var protection = new Guard.Protection(Guard.Layer.DEFINITION, "hash", "source", number);
         boolean removed = name.equals("contested") && number % 2 == 0;
-        return new Guard(route, name, removed ? List.of() : List.of(protection), removed, number);
+        return new Guard(route, name, removed ? List.of() : List.of(protection), false, removed, number);
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.store.credentials.AccessControl;
@@ -101,6 +102,16 @@ public final class CredentialResources {
      * @param rotated whether the cluster secret was rotated because the revoked member knew it
      */
     public record Revoked(String revoked, boolean rotated) {}
+
+    private static final List<String> KEYS_TO_COPY = List.of(
+            "logins",
+            "console",
+            "auto-ban",
+            "trusted-proxies",
+            "identity-proxies",
+            "allowed-domains",
+            "allowed-listen-ports",
+            "static-backends");
 
     private final AccessControl access;
     private final Supplier<LoadedConfig> loaded;
@@ -214,7 +225,8 @@ public final class CredentialResources {
                     if (role == Role.LOAD_BALANCER) {
                         TlsConfig tls = loaded.get().config().loadBalancer().tls();
                         arguments += acmeFlag(tls.ordering());
-                        warnings = httpsWarnings(tls);
+                        warnings = Stream.concat(settingsWarning(loaded.get()).stream(), httpsWarnings(tls).stream())
+                                .toList();
                     }
                     List<String> hosts = made.result().addresses().stream()
                             .map(Seed::hostPort)
@@ -268,6 +280,20 @@ public final class CredentialResources {
         String email = ordering.email().get();
         boolean safeInShell = email.matches("[\\w@.+-]+");
         return " --acme " + (safeInShell ? email : "'" + email.replace("'", "'\\''") + "'");
+    }
+
+    /** Names the settings of this load balancer's file that decide who is served, and which a new one lacks. */
+    static Optional<String> settingsWarning(LoadedConfig config) {
+        List<String> keys = new ArrayList<>(config.setAmong(ApplicationDefaults.ACCESS_KEYS));
+        keys.addAll(config.setAmong(KEYS_TO_COPY));
+        String consequence =
+                config.config().loadBalancer().defaults().fileAccessHashes().isEmpty()
+                        ? ""
+                        : " It answers every request with 503 until it has the access rules for all applications,"
+                                + " which you can also share in the document defaults/applications.";
+        return Optional.of("Configuration files are not shared, so first copy these settings to the new load balancer: "
+                        + String.join(", ", keys) + "." + consequence)
+                .filter(warning -> !keys.isEmpty());
     }
 
     /** Describes the HTTPS settings that the command cannot carry, because they may involve secrets and files. */

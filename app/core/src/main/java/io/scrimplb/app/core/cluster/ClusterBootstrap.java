@@ -5,6 +5,7 @@ import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
 import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
@@ -273,7 +274,9 @@ public final class ClusterBootstrap {
                     addresses,
                     Optional.empty());
             if (role == Role.LOAD_BALANCER && !lastRanWithAnyOf(answer.secrets(), directory)) {
-                setAsideSharedConfiguration(config.loadBalancer().tls().statePath());
+                Path state = config.loadBalancer().tls().statePath();
+                setAsideSharedConfiguration(state);
+                Files.deleteIfExists(state.resolve(SavedStates.DIRECTORY).resolve(Roster.FILE));
             }
             saved.write(directory);
             log.info("the invitation was accepted; this machine's credential is stored in {}", directory.path());

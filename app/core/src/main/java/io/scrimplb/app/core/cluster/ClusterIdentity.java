@@ -189,6 +189,13 @@ public final class ClusterIdentity {
         return saved.origin().equals(SavedCredential.GENERATED);
     }
 
+    /** Returns whether this load balancer got the cluster secret by redeeming an invitation. */
+    public boolean wasInvited() {
+        return configured.secret().isPresent()
+                && !generatedSecret()
+                && secrets().stream().map(SavedCredential::originOf).noneMatch(saved.origin()::equals);
+    }
+
     /** Returns the remembered load balancer addresses, most recent first. */
     public List<Seed> addresses() {
         return saved.addresses();

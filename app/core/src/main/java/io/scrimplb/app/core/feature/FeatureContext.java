@@ -16,8 +16,10 @@ import io.scrimplb.membership.MembershipEvents;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -32,6 +34,7 @@ public final class FeatureContext {
     private final List<Supplier<List<Problem>>> problemSources = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
+    private final List<Function<String, CompletableFuture<Boolean>>> sharedTables = new CopyOnWriteArrayList<>();
     private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
     private final FailureLog eventFailures = new FailureLog("cluster events");
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
@@ -115,6 +118,20 @@ public final class FeatureContext {
     public void addCatchUpCheck(Supplier<List<String>> check) {
         catchUpChecks.add(check);
         addReadinessCheck(check);
+    }
+
+    /** Registers a table that clients wait for; see {@link #hasSavedStateOf}. */
+    public void addSharedTable(Function<String, CompletableFuture<Boolean>> hasSavedEntriesOf) {
+        sharedTables.add(hasSavedEntriesOf);
+    }
+
+    /** Tells whether all tables that clients wait for have fetched and saved the entries of the peer with this member ID. */
+    public CompletableFuture<Boolean> hasSavedStateOf(String peer) {
+        return sharedTables.stream()
+                .map(table -> table.apply(peer))
+                .reduce(
+                        CompletableFuture.completedFuture(true),
+                        (all, next) -> all.thenCombine(next, Boolean::logicalAnd));
     }
 
     /** Returns whether all checks registered with {@link #addCatchUpCheck} pass. */

@@ -69,6 +69,10 @@ public final class ReplicatedTable<V> implements AutoCloseable {
      */
     public void open(FeatureContext context, String notReadyReason) {
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(notReadyReason));
+        context.addSharedTable(peer -> worker.submit(() -> stateOf(peer) == PeerState.FETCHED
+                        ? storage.saved().thenApply(Optional::isEmpty)
+                        : CompletableFuture.completedFuture(false))
+                .thenCompose(saved -> saved));
         open(new TableExchange.Readiness(context::isCaughtUp, roster));
     }
 

@@ -34,6 +34,9 @@ import java.util.stream.Stream;
  * {@link #open} and {@link #close} block.
  */
 public final class Roster implements AutoCloseable {
+    /** The name of the saved roster. Every load balancer that has run in its present cluster has this file. */
+    public static final String FILE = "load-balancers.json";
+
     /** How long an absent load balancer stays in the roster, counted from when this process noticed the absence. */
     static final Duration MAX_AWAY = Duration.ofDays(7);
 
@@ -92,8 +95,7 @@ public final class Roster implements AutoCloseable {
         this.peers = peers;
         this.exchange = new TableExchange<>(DEFINITION, new Storage(), peers, worker);
         this.file = files.file(
-                "load-balancers.json",
-                "after a restart, this load balancer will not know which other load balancers are absent");
+                FILE, "after a restart, this load balancer will not know which other load balancers are absent");
         this.worker = worker;
         this.clock = clock;
     }

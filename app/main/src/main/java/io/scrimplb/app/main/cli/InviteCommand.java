@@ -81,11 +81,12 @@ record InviteCommand(CommandContext context) {
         CredentialResources.Invited invited = ProcessApi.bind(response, CredentialResources.Invited.class);
         ReplicatedReply stored = ProcessApi.bind(response, ReplicatedReply.class);
         Role role = TokenFlags.memberRole(request.path("role").asText("backend"));
+        invited.warnings().forEach(warning -> context.err().println("Warning: " + warning));
+        context.err().flush();
         context.out().println(invited.command());
         if (stored.provisional()) {
             context.err().println("Warning: " + stored.message());
         }
-        invited.warnings().forEach(warning -> context.err().println("Warning: " + warning));
         String forDocker = "\nOr, on a machine with Docker and the image scrimp-lb:\n" + invited.dockerCommand();
         if (Installation.CURRENT == Installation.IMAGE) {
             context.out().println(forDocker);
@@ -99,8 +100,7 @@ record InviteCommand(CommandContext context) {
                 + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
                 + "; if it cannot, specify another address with --host.");
         if (role == Role.LOAD_BALANCER) {
-            context.hint("The other machines must also be able to reach its cluster port (9999 by default).\n"
-                    + "Configuration files are not shared, so first copy any settings of your own, such as filters.");
+            context.hint("The other machines must also be able to reach its cluster port (9999 by default).");
         }
     }
 }

@@ -97,11 +97,16 @@ public record SettingsLayer(Map<String, Value> values, List<List<Filter>> entrie
 
     /** Returns a hash of the access filters that is the same in every process, or an empty string if there are none. */
     public String accessHash() {
-        return AccessHash.combine(entries.stream()
+        return AccessHash.combine(accessHashes());
+    }
+
+    /** Returns the hash of each access filter. */
+    public List<String> accessHashes() {
+        return entries.stream()
                 .flatMap(List::stream)
                 .map(Filter::accessHash)
                 .filter(hash -> !hash.isEmpty())
-                .toList());
+                .toList();
     }
 
     /**

@@ -167,10 +167,11 @@ public final class BalancerCore {
                 ConfigMapper.of(settings, settings.tls(), listen, Set.of(), SharedConfig.EMPTY),
                 clock,
                 certificates.material());
+        registry.setAccepting(false);
         var savedBackends = new SavedBackends(files, mark, clock);
         this.conditions = new MemberConditions(proxy.members(), cluster::progress);
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
-        var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
+        var gate = new ClientGate(this::acceptClients, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
         this.control = createControlLoop(uncovered, savedBackends, gate);
         conditions.useRollouts(() -> control.status().registry().applications());
@@ -242,6 +243,11 @@ public final class BalancerCore {
         return new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
     }
 
+    private void acceptClients() {
+        var unused = control.change(known -> known.setAccepting(true));
+        proxy.accept();
+    }
+
     private LeaseService createLeases(ClusterMark mark) {
         return new LeaseService(
                 control,
@@ -284,6 +290,8 @@ public final class BalancerCore {
                 leases,
                 away,
                 guards,
+                new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
+                new FirstCatchUp(identity, state, control, registry, peers),
                 rollouts,
                 placements,
                 routing,

@@ -270,6 +270,25 @@ public enum RoutingProblem implements ProblemCode {
                     "The load balancer has stopped responding at {address}.",
                     "Check that the machine is running and that its network works.")
             .withCondition(Problem.AWAY)),
+    DEFAULT_FILTERS_MISSING(error(
+            "load balancer",
+            "The load balancer {name} answers every request with 503",
+            "The configuration file of {other} restricts access to all applications with {keys}, and this load"
+                    + " balancer has no such setting.",
+            "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
+                    + " document defaults/applications.")),
+    NEVER_CAUGHT_UP(error(
+            "load balancer",
+            "The load balancer {name} answers every request with 503",
+            "It has never received the shared settings of its cluster, so it does not know which applications have"
+                    + " a password.",
+            "Let it reach the cluster port of another load balancer. To start alone, without the passwords and"
+                    + " other settings from the console, delete {file} and restart it.")),
+    CLOSED_WITH_BALANCER(error(
+            Subject.APPLICATION,
+            "{name} answers 503 at {machine}",
+            "That load balancer may lack the application's protection.",
+            "Solve the problem of that load balancer.")),
     BALANCER_GONE(warning(
                     "load balancer",
                     "The load balancer {name} is gone",

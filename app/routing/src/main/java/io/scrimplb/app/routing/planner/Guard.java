@@ -12,10 +12,18 @@ import java.util.List;
  *     operator turns on HTTPS
  * @param application the name under which the route was served
  * @param protections the access filters and who set them; empty if the guard has ended
+ * @param sharesServer whether another application has reached the route's server through a rewrite. The access filters then
+ *     also protected that application's spellings of the route, such as {@code /v1/admin} for {@code /admin}
  * @param removed whether {@code scrimp remove} ended the guard, which also drops the application's absent definitions
  * @param stampMillis orders the changes to one route's guard; the highest stamp wins
  */
-public record Guard(Route route, String application, List<Protection> protections, boolean removed, long stampMillis) {
+public record Guard(
+        Route route,
+        String application,
+        List<Protection> protections,
+        boolean sharesServer,
+        boolean removed,
+        long stampMillis) {
 
     /** Maximum number of guarded routes: ten for each of 1,000 applications. */
     public static final int MAX_ROUTES = 10_000;

@@ -38,6 +38,7 @@ final class Guards {
 
         private String application = "";
         private List<Protection> protections = new ArrayList<>();
+        private boolean sharesServer;
         private boolean removed;
     }
 
@@ -60,6 +61,7 @@ final class Guards {
             }
             entry.stored.add(guard);
             entry.protections.addAll(guard.protections());
+            entry.sharesServer |= guard.sharesServer();
             if (!guard.hasEnded() && reserved.add(route)) {
                 byKind.computeIfAbsent(route.kind(), kind -> new ArrayList<>()).add(route);
             }
@@ -281,6 +283,16 @@ final class Guards {
         }
     }
 
+    /** Records that a served route shares its server, for as long as its guard lasts; see {@link Guard#sharesServer}. */
+    void recordSharedServer(Route route) {
+        entry(route).sharesServer = true;
+    }
+
+    boolean sharesServer(Route route) {
+        Entry entry = entries.get(route);
+        return entry != null && entry.sharesServer && !entry.protections.isEmpty();
+    }
+
     /**
      * Returns whether the application of a guarded route has grown to cover it, as when {@code /admin} is changed to
      * {@code /}. If its own source has also dropped the protection, the guard ends.
@@ -332,13 +344,15 @@ final class Guards {
             long defined =
                     protections.stream().mapToLong(Protection::timeMillis).max().orElse(0);
             long time = entry.removed ? now.toEpochMilli() : Math.min(defined, now.toEpochMilli());
+            boolean shares = sharesServer(route);
             if (entry.stored.isEmpty() && (entry.removed || !protections.isEmpty())) {
-                changes.add(new Guard(storable(route), entry.application, protections, entry.removed, time));
+                changes.add(new Guard(storable(route), entry.application, protections, shares, entry.removed, time));
             }
             for (Guard stored : entry.stored) {
-                if (entry.removed || !stored.protections().equals(protections)) {
+                if (entry.removed || !stored.protections().equals(protections) || stored.sharesServer() != shares) {
                     long stamp = Math.max(time, stored.stampMillis() + 1);
-                    changes.add(new Guard(stored.route(), entry.application, protections, entry.removed, stamp));
+                    changes.add(
+                            new Guard(stored.route(), entry.application, protections, shares, entry.removed, stamp));
                 }
             }
         });

@@ -10,6 +10,8 @@ import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.filter.ClosedFilter;
+import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.filter.TemporaryRedirect;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -23,7 +25,6 @@ import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.QueueSpec;
-import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
@@ -45,12 +46,15 @@ import java.util.stream.Collectors;
 /** Turns assigned routes into the proxy's listeners and route tables, sorted by port, host and path. */
 final class Listeners {
 
-    private static final UpstreamSpec CLOSED = UpstreamSpec.local(
-            "scrimp:closed", new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "this path is closed\n"));
-
+    private static final UpstreamSpec CLOSED = UpstreamSpec.local("scrimp:closed", ClosedFilter.DEFINITION_GONE);
+    private static final UpstreamSpec CLOSED_SERVER =
+            UpstreamSpec.local("scrimp:closed-server", ClosedFilter.DEFINITION_GONE, new SharedServer());
     private static final UpstreamSpec CLOSED_TLS = new UpstreamSpec(
                     "scrimp:closed-tls", BalancePolicy.ROUND_ROBIN, List.of(), ConnectionSpec.of(EndpointProtocol.RAW))
             .with(QueueSpec.DEFAULT.withoutWaiting());
+
+    private static final FilterSpec UNKNOWN_PROTECTION =
+            new ClosedFilter("this load balancer does not have all settings of its cluster");
 
     /** @param plain whether the route is served, and not redirected, on the port that redirects to HTTPS */
     private record Target(String upstream, boolean plain) {}
@@ -59,6 +63,7 @@ final class Listeners {
     private final ClaimPolicy claims;
     private final ListenerTlsPolicy tls;
     private final TlsMaterial material;
+    private final boolean knowsProtection;
     private final RouteAssignment assignment;
     private final Findings findings;
     private final SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
@@ -70,6 +75,7 @@ final class Listeners {
         this.claims = policy.claims();
         this.tls = claims.tls();
         this.material = settings.material();
+        this.knowsProtection = settings.knowsProtection();
         this.assignment = assignment;
         this.findings = findings;
 
@@ -78,7 +84,7 @@ final class Listeners {
         assignment
                 .closed()
                 .keySet()
-                .forEach(route -> add(route, (route.kind() == Route.Kind.HTTP ? CLOSED : CLOSED_TLS).name()));
+                .forEach(route -> add(route, closedUpstream(route).name()));
         claims.consoleDomain().ifPresent(this::addConsole);
         tls.redirectPort().stream().filter(tls::redirects).forEach(this::addRedirectPort);
         reportUselessPlainHttp();
@@ -88,6 +94,13 @@ final class Listeners {
             listeners.put(ListenPort.tcp(tls.httpsPort()), httpListener(tls.httpsPort(), true));
             routes.putAll(localHttps);
         }
+    }
+
+    private UpstreamSpec closedUpstream(Route route) {
+        if (route.kind() != Route.Kind.HTTP) {
+            return CLOSED_TLS;
+        }
+        return assignment.sharesServer(route) ? CLOSED_SERVER : CLOSED;
     }
 
     private void add(Route route, String upstream) {
@@ -281,9 +294,13 @@ final class Listeners {
                             .of(arg("domain", domain))
                             .withCause(whyHttpsIsOff())));
         }
-        if (!assignment.closed().isEmpty()) {
-            upstreams.addAll(List.of(CLOSED, CLOSED_TLS));
+        if (!knowsProtection) {
+            upstreams.replaceAll(upstream -> upstream.withOnly(List.of(UNKNOWN_PROTECTION)));
         }
+        assignment.closed().keySet().stream()
+                .map(this::closedUpstream)
+                .distinct()
+                .forEach(upstreams::add);
         boolean anyEncrypted = listeners.keySet().stream().anyMatch(port -> isEncrypted(port.number()));
         if (tls.http3() && !anyEncrypted) {
             findings.add(RegistryProblem.HTTP3_NEEDS_HTTPS.of().withCause(whyHttpsIsOff()));

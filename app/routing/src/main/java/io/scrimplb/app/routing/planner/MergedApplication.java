@@ -12,6 +12,7 @@ import io.scrimplb.app.routing.rollout.RolloutInput;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
@@ -20,6 +21,8 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The definitions that share a name, as one application.
@@ -80,6 +83,24 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
     /** Returns whether the credentials of all members allow a further listen port. */
     boolean allowsPort(int port) {
         return members.stream().allMatch(member -> member.source().claims().allowsPort(port));
+    }
+
+    boolean rewritesPaths() {
+        return first.settings().filters().stream()
+                .anyMatch(filter -> filter.unconditional() instanceof RewriteSpec rewrite
+                        && !rewrite.path().isEmpty());
+    }
+
+    boolean sharesServerWith(MergedApplication other) {
+        return !Collections.disjoint(servers(), other.servers());
+    }
+
+    private Set<EndpointSpec.Server> servers() {
+        return members.stream()
+                .flatMap(member -> member.endpoints().stream()
+                        .map(address -> EndpointSpec.Server.of(
+                                address, Upstreams.content(member.application().options()))))
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether a definition is left over from an earlier run of a backend that has returned. */

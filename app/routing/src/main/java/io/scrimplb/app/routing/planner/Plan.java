@@ -5,6 +5,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -65,7 +66,10 @@ public final class Plan {
                         application,
                         routes.hostsOf(application.name()),
                         findings);
-                specs.add(logins.bind(upstreams.build(application)));
+                UpstreamSpec upstream = logins.bind(upstreams.build(application));
+                boolean sharesServer =
+                        routes.routesOf(application.name()).stream().anyMatch(routes::sharesServer);
+                specs.add(sharesServer ? upstream.with(new SharedServer()) : upstream);
             }
         }
         spec = listeners.toSpec(specs);

@@ -10,10 +10,12 @@ import java.util.Set;
  * @param ownCluster the names of this cluster's load balancers, as in {@link
  *     io.scrimplb.app.model.application.Branch#path}
  * @param unreachable the endpoints of absent members that did not accept a connection
+ * @param knowsProtection false if this load balancer may lack access filters that its cluster has. All routes then answer 503
  */
 public record PlanSettings(
         RegistryPolicy policy,
         EndpointAddressRules addresses,
         TlsMaterial material,
         Set<String> ownCluster,
-        Set<InetSocketAddress> unreachable) {}
+        Set<InetSocketAddress> unreachable,
+        boolean knowsProtection) {}

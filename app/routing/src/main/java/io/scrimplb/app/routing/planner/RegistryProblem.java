@@ -162,6 +162,11 @@ public enum RegistryProblem implements ProblemCode {
             "Define the application again, or run 'scrimp remove {url}' to open the route.")),
     CLOSED_DEFINITION_INVALID(closed(
             "its definition is refused or is waiting for confirmation", "Correct, confirm or delete the definition.")),
+    CLOSED_BEHIND_REWRITE(warning(
+            Subject.APPLICATION,
+            "Some requests for {name} get 503",
+            "The protected route {url} of {holder} is closed, and so are the requests that {name} rewrites to its paths.",
+            "Define {holder} again, or run 'scrimp remove {url}' to open the route.")),
     PORT_OPEN_TO_ALL(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",

@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Gives each route to the application that comes first in {@link Candidate#ORDER}, and closes the routes that must not
@@ -44,6 +45,9 @@ final class RouteAssignment {
 
     /** The routes that a guard keeps from an application, each with the definition of that application. */
     private final Map<Route, Candidate> heldBack = new HashMap<>();
+
+    /** The served applications that rewrite paths, by host and name. */
+    private final Map<String, Map<String, MergedApplication>> rewriting = new HashMap<>();
 
     // The first route of a port, or of a host on a port, decides its protocol.
     private final Map<ListenPort, Route> firstOnPort = new HashMap<>();
@@ -90,6 +94,32 @@ final class RouteAssignment {
                 lost.forEach((obstacle, routes) -> findings.add(application, obstacle.toProblem(routes)));
             }
         }
+        served.forEach((route, application) -> {
+            if (application.rewritesPaths()) {
+                rewriting.computeIfAbsent(route.host(), host -> new HashMap<>()).put(application.name(), application);
+            }
+        });
+        served.forEach((route, application) -> {
+            if (application.first().isProtected()
+                    && rewritingBeside(route)
+                            .anyMatch(other -> other != application && other.sharesServerWith(application))) {
+                guards.recordSharedServer(route);
+            }
+        });
+    }
+
+    /** Returns the applications that rewrite paths on a host that the route also serves. */
+    private Stream<MergedApplication> rewritingBeside(Route route) {
+        Stream<String> covered = route.host().startsWith("*")
+                ? rewriting.keySet().stream().filter(host -> Claims.covers(route.host(), host))
+                : Stream.empty();
+        return Stream.concat(covering(route.host()).stream(), covered)
+                .flatMap(host -> rewriting.getOrDefault(host, Map.of()).values().stream());
+    }
+
+    /** Returns whether the access filters of a route must also apply to rewritten requests; see {@link Guard#sharesServer}. */
+    boolean sharesServer(Route route) {
+        return guards.sharesServer(route);
     }
 
     /** Protocols that can share a port come before those that cannot. UDP is last, because HTTP/3 may need its port. */
@@ -216,6 +246,12 @@ final class RouteAssignment {
                 fallback(route)
                         .ifPresent(other ->
                                 findings.add(code.about(name, arg("url", tls.url(route)), arg("other", other.name()))));
+            }
+            if (sharesServer(route)) {
+                rewritingBeside(route)
+                        .filter(other -> !other.name().equals(name))
+                        .forEach(other -> findings.add(RegistryProblem.CLOSED_BEHIND_REWRITE.about(
+                                other.name(), arg("url", tls.url(route)), arg("holder", name))));
             }
         });
         closeLoginHosts();

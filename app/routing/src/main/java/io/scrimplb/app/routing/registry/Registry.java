@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.EndpointAddressRules;
+import io.scrimplb.app.routing.planner.FileDefaults;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.LeaseStatus;
@@ -103,6 +104,9 @@ public final class Registry {
     private List<Application> invalidStaticBackends = List.of();
     private Predicate<MemberFacts> admitted = facts -> true;
     private Consumer<List<Guard>> guardListener = changes -> {};
+    private Optional<FileDefaults> requiredDefaults = Optional.empty();
+    private boolean caughtUp = true;
+    private boolean accepting = true;
     private boolean viewed;
     private Instant nextInterfaceRead;
     private Instant nextCheck;
@@ -150,7 +154,8 @@ public final class Registry {
         planned = timedInputs();
         Plan next = planFor(definitions());
         rollouts.apply(next.rollouts());
-        if (!next.guardChanges().isEmpty()) {
+        // Until it serves, a load balancer may lack guards, and would replace them by those of weaker definitions.
+        if (accepting && caughtUp && !next.guardChanges().isEmpty()) {
             next.guardChanges().forEach(guard -> guards.put(guard.route(), guard));
             guardListener.accept(next.guardChanges());
         }
@@ -173,7 +178,11 @@ public final class Registry {
                 .filter(known -> !known.isBackend())
                 .map(known -> Branch.nameOf(known.member()))
                 .collect(Collectors.toSet());
-        var settings = new PlanSettings(policy, addresses, material, ownCluster, Set.copyOf(unreachable));
+        boolean lacksDefaults = requiredDefaults
+                .filter(required -> required.isMissingFrom(policy.claims().defaults(), policy.shared()))
+                .isPresent();
+        var settings = new PlanSettings(
+                policy, addresses, material, ownCluster, Set.copyOf(unreachable), caughtUp && !lacksDefaults);
         Instant now = clock.instant();
         return Planner.plan(definitions, settings, rollouts.input(allHaveAnnounced(), now), guards.values(), now);
     }
@@ -489,6 +498,24 @@ public final class Registry {
                 .toList();
         ended.stream().skip(Guard.MAX_ENDED).forEach(guard -> guards.remove(guard.route()));
         return invalidateIf(changed);
+    }
+
+    /** Sets the filters that another load balancer applies to all applications. Without them, all routes are closed. */
+    public boolean requireDefaults(Optional<FileDefaults> required) {
+        requiredDefaults = required;
+        return invalidateIf(true);
+    }
+
+    /** Sets whether this load balancer has ever had the shared state of its cluster. If not, all routes are closed. */
+    public boolean setCaughtUp(boolean next) {
+        caughtUp = next;
+        return invalidateIf(true);
+    }
+
+    /** Sets whether the proxy has begun to accept clients. Before that, plans change no guards. */
+    public boolean setAccepting(boolean next) {
+        accepting = next;
+        return invalidateIf(true);
     }
 
     // ---- Commands

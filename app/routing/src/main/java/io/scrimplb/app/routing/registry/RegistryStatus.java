@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.LeaseStatus;
@@ -8,6 +9,7 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A snapshot of the registry for status reporting.
@@ -68,5 +70,14 @@ public record RegistryStatus(
     public boolean isCutOff() {
         return !hasAnnouncedEndpoints()
                 && members.stream().anyMatch(member -> member.condition() == MemberStatus.Condition.AWAY);
+    }
+
+    /** Returns a problem that closes all routes of this load balancer, followed by one for each application. */
+    public List<Problem> withClosedApplications(Problem reason) {
+        return Stream.concat(
+                        Stream.of(reason),
+                        applications.stream()
+                                .map(application -> RoutingProblem.CLOSED_WITH_BALANCER.about(application.name())))
+                .toList();
     }
 }

@@ -9,6 +9,7 @@ import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.LocalEndpoint;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
@@ -33,9 +34,6 @@ import org.jspecify.annotations.Nullable;
 public final class ApplicationAddresses implements LocalEndpoint.Finder {
     private static final InetAddress LOOPBACK = IpLiteral.parse("127.0.0.1").orElseThrow();
     private static final InetAddress LOOPBACK6 = IpLiteral.parse("::1").orElseThrow();
-
-    /** The size in bits of the ID of a host behind a tunnel, such as a container. */
-    private static final int HOST_NUMBER_BITS = 48;
 
     /**
      * The destinations in the backend's current announcement.
@@ -103,7 +101,8 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
     /**
      * Returns the number that identifies an endpoint's host in a tunnel, or 0 for the backend's own host.
      *
-     * <p>The number is a hash of the endpoint's name and address, and of a container's origin. A new container that
+     * <p>Its upper half is a hash of the address, by which a load balancer recognizes applications that share a server. Its
+     * lower half is a hash of the endpoint's name and address, and of a container's origin. A new container that
      * reuses a name or an address therefore gets a different number, and no requests meant for the old one.
      */
     static long hostNumber(Application application) {
@@ -114,9 +113,17 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
         if (application.isContainer()) {
             text += ' ' + application.origin().id() + ' ' + application.origin().timeMillis();
         }
-        return ByteBuffer.wrap(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                        .getLong()
-                >>> (Long.SIZE - HOST_NUMBER_BITS);
+        boolean ownMachine = IpLiteral.parse(application.host())
+                .filter(Set.of(LOOPBACK, LOOPBACK6)::contains)
+                .isPresent();
+        return (ownMachine ? 0 : hash(application.host())) << TunnelAddress.DEFINITION_BITS | hash(text);
+    }
+
+    /** Returns {@link TunnelAddress#DEFINITION_BITS} bits that are not all 0. */
+    private static long hash(String text) {
+        long bits = ByteBuffer.wrap(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
+                .getLong();
+        return Math.max(1, bits >>> (Long.SIZE - TunnelAddress.DEFINITION_BITS));
     }
 
     /**

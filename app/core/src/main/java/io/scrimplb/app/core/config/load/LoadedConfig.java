@@ -93,6 +93,16 @@ public record LoadedConfig(
                 .anyMatch(value -> value.path().equals(key) && !(value.origin() instanceof ValueOrigin.Default));
     }
 
+    /** Returns those of a load balancer's settings that the file, the environment or a flag sets, each in quotes. */
+    public List<String> setAmong(List<String> keys) {
+        return keys.stream()
+                .filter(key -> values.stream()
+                        .anyMatch(value -> EffectiveValue.isWithin(value.path(), key)
+                                && !(value.origin() instanceof ValueOrigin.Default)))
+                .map(key -> "'" + key + "'")
+                .toList();
+    }
+
     /** Returns the {@linkplain BackendConfig#applicationDirectory directory of the application files} that this process serves, if any. */
     public Optional<ApplicationDirectory> applicationDirectory(Optional<Path> state) {
         return onlyOrchestrator ? Optional.empty() : config.backend().applicationDirectory(state);

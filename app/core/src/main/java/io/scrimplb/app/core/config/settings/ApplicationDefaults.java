@@ -39,6 +39,9 @@ public final class ApplicationDefaults {
     /** The defaults that apply when nothing is configured. */
     public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(SettingsLayer.NONE);
 
+    /** The settings that can protect all applications. */
+    public static final List<String> ACCESS_KEYS = SettingsSchema.names(Setting.Trait.PROTECTIVE);
+
     private final SettingsLayer fromFile;
     /**
      * The defaults for all applications. They come from the configuration file, with the operator's overrides applied.
@@ -106,6 +109,11 @@ public final class ApplicationDefaults {
     /** Returns a stable hash of the access filters among {@link #ownFilters}, or an empty string if there are none. */
     public String ownAccessHash(Application application) {
         return own(application).accessHash();
+    }
+
+    /** Returns a stable hash of each access filter that the configuration file sets for all applications. */
+    public List<String> fileAccessHashes() {
+        return fromFile.accessHashes();
     }
 
     /** Returns a stable hash of the access filters in an override, or an empty string if there are none. */

@@ -1,0 +1,119 @@
+package io.scrimplb.app.roles.balancer;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.core.cluster.ClusterIdentity;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.io.IoErrorText;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Keeps all routes of an invited load balancer closed until it has the shared state of its cluster on disk. Before that, it
+ * cannot know which applications are protected. A file in the state directory makes the wait outlast a restart.
+ * Thread-safe.
+ */
+final class FirstCatchUp implements Feature {
+
+    private static final String MARKER = "not-caught-up";
+    private static final String WAITING = "waiting to receive the shared settings from another load balancer";
+
+    /** Two new load balancers must not catch up with each other. */
+    private static final Question<String, Boolean> HAS_CAUGHT_UP =
+            new Question<>("caught-up", Codec.TEXT, Codec.TEXT.map(String::valueOf, Boolean::valueOf));
+
+    private static final Duration POLL = Duration.ofMillis(200);
+
+    /** Joining and catching up usually take less time than this, so no problem is reported earlier. */
+    private static final Duration USUAL_WAIT = Duration.ofSeconds(5);
+
+    private final ClusterIdentity identity;
+    private final StateDirectory directory;
+    private final ControlLoop control;
+    private final Registry registry;
+    private final Peers peers;
+    private final Worker worker = Worker.named("first-catch-up");
+    private Worker.Scheduled polls = Worker.Scheduled.NONE;
+    private volatile boolean waiting;
+    private volatile boolean overdue;
+
+    /** @param registry used directly only by {@link #open}, which runs before the control thread starts */
+    FirstCatchUp(ClusterIdentity identity, StateDirectory state, ControlLoop control, Registry registry, Peers peers) {
+        this.identity = identity;
+        this.directory = state.below(SavedStates.DIRECTORY);
+        this.control = control;
+        this.registry = registry;
+        this.peers = peers;
+    }
+
+    @Override
+    public void open(FeatureContext context) throws StartException {
+        Path marker = directory.path().resolve(MARKER);
+        if (identity.wasInvited() && Files.notExists(marker.resolveSibling(Roster.FILE))) {
+            try {
+                directory.write(MARKER, "");
+            } catch (IOException e) {
+                throw new StartException(
+                        StartException.Kind.CONFIGURATION,
+                        marker + " cannot be written: " + IoErrorText.text(e) + "; repair the state directory");
+            }
+        }
+        waiting = identity.wasInvited() && Files.exists(marker);
+        peers.answer(HAS_CAUGHT_UP, worker, (sender, nothing) -> !waiting);
+        if (waiting) {
+            registry.setCaughtUp(false);
+            Problem problem = RoutingProblem.NEVER_CAUGHT_UP.about(identity.name(), arg("file", marker));
+            context.addProblems(
+                    () -> waiting && overdue ? control.status().registry().withClosedApplications(problem) : List.of());
+            context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
+            worker.after(USUAL_WAIT, () -> overdue = true);
+            worker.execute(() -> polls = worker.every(POLL, () -> askPeers(context)));
+        }
+    }
+
+    private void askPeers(FeatureContext context) {
+        var unused = peers.ask(HAS_CAUGHT_UP, peers.otherIds(), "", USUAL_WAIT, worker)
+                .thenAccept(answers -> answers.forEach((peer, caughtUp) -> {
+                    if (caughtUp) {
+                        var unusedToo = context.hasSavedStateOf(peer)
+                                .thenAccept(saved -> worker.execute(() -> finishIf(saved)));
+                    }
+                }));
+    }
+
+    private void finishIf(boolean saved) {
+        if (saved && waiting) {
+            polls.cancel();
+            // The received documents and guards are ahead of this change in the control thread's mailbox.
+            var unused = control.change(known -> known.setCaughtUp(true));
+            waiting = false;
+            try {
+                directory.delete(MARKER);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+}
