@@ -38,6 +38,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProtectionIT {
     private static final int LENGTH = 24;
 
+    /** @param steps the steps that had been begun when it was seen */
+    private record Violation(String message, List<Step> steps) {
+        String rule() {
+            return message.split(":")[0];
+        }
+    }
+
     @TempDir
     Path directory;
 
@@ -77,28 +84,28 @@ class ProtectionIT {
         long seed = Long.getLong("scrimp.test.seed", System.currentTimeMillis());
         do {
             List<Step> steps = Step.generate(seed, LENGTH);
-            Optional<String> violation = violation(steps, true);
-            System.out.println("seed " + seed + ": " + violation.orElse("passed") + "\n    " + Step.text(steps));
+            Optional<Violation> violation = violation(steps, true);
+            System.out.println("seed " + seed + ": "
+                    + violation.map(Violation::message).orElse("passed") + "\n    " + Step.text(steps));
             if (violation.isPresent() && !Boolean.getBoolean("go-on")) {
-                throw new AssertionError(
-                        "seed " + seed + ": " + violation.get() + "\nThe shortest sequence that still fails is: "
-                                + Step.text(shrink(steps, violation.get().split(":")[0])));
+                throw new AssertionError("seed " + seed + ": " + violation.get().message()
+                        + "\nThe shortest sequence that still fails is: " + Step.text(shrink(violation.get())));
             }
             seed++;
         } while (Instant.now().isBefore(end));
     }
 
     /** Drops ever smaller runs of steps while the same rule is still broken (delta debugging; Zeller and Hildebrandt, 2002). */
-    private List<Step> shrink(List<Step> failing, String rule) throws Exception {
-        List<Step> shortest = failing;
-        for (int run = Integer.highestOneBit(failing.size() / 2); run > 0; run /= 2) {
-            for (int end = shortest.size(); end > 0; end -= run) {
+    private List<Step> shrink(Violation original) throws Exception {
+        List<Step> shortest = original.steps();
+        for (int run = Integer.highestOneBit(shortest.size() / 2); run > 0; run /= 2) {
+            for (int end = shortest.size(); end > 0; end = Math.min(end - run, shortest.size())) {
                 List<Step> shorter = new ArrayList<>(shortest);
                 shorter.subList(Math.max(0, end - run), end).clear();
-                if (violation(shorter, false)
-                        .filter(found -> found.startsWith(rule))
-                        .isPresent()) {
-                    shortest = shorter;
+                Optional<Violation> again =
+                        violation(shorter, false).filter(found -> found.rule().equals(original.rule()));
+                if (again.isPresent()) {
+                    shortest = again.get().steps();
                     System.out.println("still fails: " + Step.text(shortest));
                 }
             }
@@ -106,20 +113,21 @@ class ProtectionIT {
         return shortest;
     }
 
-    private Optional<String> violation(List<Step> steps, boolean withLogs) throws Exception {
+    private Optional<Violation> violation(List<Step> steps, boolean withLogs) throws Exception {
         Rig rig = new Rig();
         Installation installation = rig.closing(new Installation(rig, Files.createTempDirectory(directory, "")));
         try {
             installation.run(steps);
             rig.finish(false);
             return Optional.empty();
-        } catch (AssertionError | ConditionTimeoutException violation) {
+        } catch (AssertionError | ConditionTimeoutException failure) {
             if (withLogs) {
                 installation.performed().forEach(System.out::println);
                 rig.printOutput();
             }
-            return Optional.of(violation.getMessage().strip() + " (after "
-                    + installation.performed().size() + " steps)");
+            return Optional.of(new Violation(
+                    failure.getMessage().strip(),
+                    steps.subList(0, installation.performed().size())));
         } finally {
             rig.finish(true);
         }

@@ -99,11 +99,8 @@ public final class WatchedHosts implements AutoCloseable {
 
     /** Sets the hosts to follow, and ignores those that are addresses. Does not block. */
     public synchronized void follow(Set<HostPort> hosts) {
-        for (HostPort former : Set.copyOf(names.keySet())) {
-            if (!hosts.contains(former)) {
-                names.remove(former).timer.cancel();
-            }
-        }
+        names.values().stream().filter(name -> !hosts.contains(name.host)).forEach(name -> name.timer.cancel());
+        names.keySet().retainAll(hosts);
         for (HostPort host : hosts) {
             if (IpLiteral.parse(host.host()).isEmpty()) {
                 names.computeIfAbsent(host, Name::new);
