@@ -55,7 +55,7 @@ final class Members implements AutoCloseable {
                             Files.createDirectories(applications(name)).toString());
             if (!name.equals("backend")) {
                 config.put("advertise-address", "127.0.0.1").put("advertise-port", links.relayTo(name, clusterPort));
-                httpPorts.put(name, RefusingAddress.portForLater());
+                httpPorts.put(name, Ports.listen());
             }
             configs.put(name, config);
         }
