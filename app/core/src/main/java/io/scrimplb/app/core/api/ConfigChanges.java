@@ -104,7 +104,7 @@ final class ConfigChanges {
             return dryRun(before, candidate, key);
         }
         SaveResult saved = store.save(edit);
-        if (request.parameter("wait").filter("true"::equals).isPresent() && !rules.awaitInForce()) {
+        if (!rules.awaitInForce()) {
             return Reply.text(
                     504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");
         }

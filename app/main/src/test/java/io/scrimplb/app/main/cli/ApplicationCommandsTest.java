@@ -739,7 +739,7 @@ class ApplicationCommandsTest {
         String document = "/api/v1/config/static-backends/blog";
         String content = "{\"addresses\": [\"127.0.0.1:%d\"], \"domains\": [\"a.test\"], \"paths\": [\"/blog\"]}";
         AdminClient console = withAdminToken();
-        assertThat(console.send("PUT", document + "?wait=true", content.formatted(site), PATIENCE)
+        assertThat(console.send("PUT", document, content.formatted(site), PATIENCE)
                         .ok())
                 .isTrue();
         await().untilAsserted(

@@ -164,10 +164,13 @@ public final class LeaseService implements Feature {
      */
     private CompletableFuture<LeaseView> tried(Lease lease, boolean known) {
         LeaseView present = view(lease, control.status());
-        if (known && present.answered().isPresent() && present.failure().isEmpty()) {
+        CompletableFuture<ControlStatus> inForce = applied.get(lease.id());
+        if (known
+                && inForce == null
+                && present.answered().isPresent()
+                && present.failure().isEmpty()) {
             return CompletableFuture.completedFuture(present);
         }
-        CompletableFuture<ControlStatus> inForce = applied.get(lease.id());
         return (inForce == null ? CompletableFuture.completedFuture(control.status()) : inForce)
                 .thenCompose(status ->
                         onWorker(() -> checked(view(lease, control.status()), known ? CHECK_AGAIN : CHECK)))

@@ -79,7 +79,6 @@ paths:
     patch:
       summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field
       parameters:
-        - {name: wait, in: query, schema: {type: boolean}, description: Responds only when this load balancer has applied the change}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}

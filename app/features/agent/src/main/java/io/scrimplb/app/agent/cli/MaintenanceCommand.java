@@ -60,7 +60,7 @@ public record MaintenanceCommand(CommandContext context) {
             } else {
                 patch.putNull("maintenance");
             }
-            balancer.patch(document + "?wait=true", patch);
+            balancer.patch(document, patch);
             context.out().println(name + (on ? " is closed for maintenance" : " is open again"));
             return ExitCode.OK;
         });

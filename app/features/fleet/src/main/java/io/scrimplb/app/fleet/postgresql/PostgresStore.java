@@ -30,7 +30,6 @@ import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.model.problem.Problem;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -281,11 +280,7 @@ public final class PostgresStore implements ConfigStore {
     /** The change is final even without confirmations, because all load balancers write to the same database. */
     private SaveResult resultOf(ChangeLog.Change change, Set<String> confirmed) {
         update();
-        Map<String, String> late = new HashMap<>();
-        if (published.serial() < change.serial()) {
-            peers.view().ifPresent(view -> late.put(view.self().id(), "has not read it yet"));
-        }
-        Replication all = roster.replication(confirmed, late);
+        Replication all = roster.replication(confirmed, Map.of());
         return new SaveResult(change.revision(), new Replication(all.on(), all.missing(), false));
     }
 
@@ -295,6 +290,18 @@ public final class PostgresStore implements ConfigStore {
             throw StoreException.closed();
         }
         ChangeLog.Change change = documents.save(edit);
+        SaveResult result = awaitConfirmations(change);
+        synchronized (listeners) {
+            if (published.serial() < change.serial()) {
+                throw new StoreException(
+                        StoreException.Kind.UNKNOWN,
+                        "the change was saved in the database, but this load balancer has not read it yet");
+            }
+        }
+        return result;
+    }
+
+    private SaveResult awaitConfirmations(ChangeLog.Change change) {
         CompletableFuture<SaveResult> result = peers.ask(
                         APPLIED,
                         peers.otherIds(),

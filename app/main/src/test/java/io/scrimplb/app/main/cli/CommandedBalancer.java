@@ -1,0 +1,137 @@
+package io.scrimplb.app.main.cli;
+
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.core.config.Overrides;
+import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.main.ScrimpModules;
+import io.scrimplb.app.main.balancer.LoadBalancer;
+import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.membership.Role;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** A load balancer in this JVM with an origin, which a test changes with commands and through the API. */
+final class CommandedBalancer implements AutoCloseable {
+    static final String ADMIN_TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
+
+    private static final String SECRET = "Zx81LqP0vB7nTc4YhW2mKd9RfG6sJa3UeN5oXi1CtVb";
+
+    private final Path directory;
+    private final HttpServer origin;
+    private final int port = RefusingAddress.portForLater();
+    private LoadBalancer balancer;
+
+    CommandedBalancer(Path directory) throws Exception {
+        this.directory = directory;
+        origin = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        origin.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        origin.start();
+        Files.createDirectory(directory.resolve("apps.d"));
+        configure("");
+        start();
+    }
+
+    int originPort() {
+        return origin.getAddress().getPort();
+    }
+
+    /** @param applications the entries of {@code backend-config.applications} */
+    void configure(String applications) throws IOException {
+        Files.writeString(directory.resolve("lb.yaml"), """
+                bind-address: 127.0.0.1
+                port: 0
+                admin-address: 127.0.0.1:0
+                admin-token: %s
+                cluster-secret: %s
+                load-balancer-config: {state-dir: %s, allowed-listen-ports: [%d]}
+                backend-config: {application-config-dir: %s, applications: [%s]}
+                """.formatted(
+                ADMIN_TOKEN, SECRET, directory.resolve("state"), port, directory.resolve("apps.d"), applications));
+    }
+
+    void start() throws Exception {
+        var request = new LoadRequest(
+                Optional.of(directory.resolve("lb.yaml")),
+                Optional.of(Role.LOAD_BALANCER),
+                new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty()));
+        balancer = LoadBalancer.start(
+                new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of()).load(request),
+                new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
+        await().until(() -> balancer.notReady().isEmpty());
+    }
+
+    void stop() {
+        balancer.close();
+    }
+
+    /** Runs a command that must succeed, and returns its standard output. */
+    String command(String... line) {
+        String[] flags = line[0].equals("restore")
+                ? new String[0]
+                : new String[] {"-c", directory.resolve("lb.yaml").toString()};
+        var text = new StringWriter();
+        var errors = new StringWriter();
+        var out = new PrintWriter(text, true);
+        int code = new ScrimpProgram(
+                        new DefaultRoleRunner(out),
+                        Map.of(),
+                        List.of(),
+                        out,
+                        new PrintWriter(errors, true),
+                        () -> false)
+                .run(Stream.concat(Stream.of(line), Stream.of(flags)).toArray(String[]::new));
+        assertThat(code).as(errors.toString()).isZero();
+        return text.toString().strip();
+    }
+
+    AdminClient.Reply send(String token, String method, String path, String json) throws IOException {
+        var address =
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort());
+        return AdminClient.named(address, Optional.of(token)).send(method, "/api/v1/" + path, json, PATIENCE);
+    }
+
+    /** Returns the status that a client gets for {@code a.test} with this {@code USER:PASSWORD}. */
+    int status(String login) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            socket.setSoTimeout(PATIENCE_MILLIS);
+            String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+            socket.getOutputStream()
+                    .write(("GET / HTTP/1.1\r\nHost: a.test\r\nAuthorization: Basic " + encoded + "\r\n\r\n")
+                            .getBytes(StandardCharsets.UTF_8));
+            var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
+            return Integer.parseInt(in.readLine().split(" ", -1)[1]);
+        }
+    }
+
+    @Override
+    public void close() {
+        stop();
+        origin.stop(0);
+    }
+}
