@@ -86,10 +86,13 @@ final class RequestRouter {
     /** Returns the kind of redirect to HTTPS that the request's route asks for. */
     HttpsRedirectFilter.Kind httpsRedirect(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
         Route found = find(head, listener, snapshot);
-        if (found != null && found.plain()) {
+        if (found == null) {
+            return HttpsRedirectFilter.Kind.UNROUTED;
+        }
+        if (found.plain()) {
             return HttpsRedirectFilter.Kind.NONE;
         }
-        return found != null && found.filters() != null && found.filters().redirectsTemporarily()
+        return found.filters() != null && found.filters().redirectsTemporarily()
                 ? HttpsRedirectFilter.Kind.TEMPORARY
                 : HttpsRedirectFilter.Kind.PERMANENT;
     }

@@ -9,6 +9,8 @@ public final class HttpsRedirectFilter implements RequestFilter {
     /** The kind of redirect that a route asks for. */
     public enum Kind {
         NONE,
+        /** The request has no route. The listener decides whether it is redirected permanently. */
+        UNROUTED,
         TEMPORARY,
         PERMANENT
     }
@@ -22,12 +24,14 @@ public final class HttpsRedirectFilter implements RequestFilter {
 
     private final int port;
     private final boolean unprivileged;
+    private final boolean redirectsUnrouted;
 
     /**
      * @param plainPort the HTTP port on which requests arrive
      * @param port the HTTPS port
      */
-    public HttpsRedirectFilter(int plainPort, int port) {
+    public HttpsRedirectFilter(int plainPort, int port, boolean redirectsUnrouted) {
+        this.redirectsUnrouted = redirectsUnrouted;
         this.port = port;
         this.unprivileged = plainPort == UNPRIVILEGED_HTTP_PORT && port == UNPRIVILEGED_HTTPS_PORT;
     }
@@ -41,7 +45,9 @@ public final class HttpsRedirectFilter implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
         Kind kind = request.isHttps() ? Kind.NONE : request.httpsRedirect();
-        return kind == Kind.NONE ? null : redirect(request.head(), kind);
+        return kind == Kind.NONE || (kind == Kind.UNROUTED && !redirectsUnrouted)
+                ? null
+                : redirect(request.head(), kind);
     }
 
     /**

@@ -343,7 +343,11 @@ public final class Listeners {
 
     private static String kind(ListenerSpec spec) {
         if (spec instanceof HttpListenerSpec http) {
-            return http.tls() ? "https" : http.redirectPort().isPresent() ? "http, redirected to https" : "http";
+            return http.tls()
+                    ? "https"
+                    : http.redirectPort().isPresent() && http.redirectsUnrouted()
+                            ? "http, redirected to https"
+                            : "http";
         }
         return spec instanceof UdpListenerSpec ? "udp" : "tcp";
     }

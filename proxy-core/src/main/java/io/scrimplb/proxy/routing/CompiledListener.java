@@ -48,8 +48,8 @@ public final class CompiledListener {
             all.add(new AcmeChallengeFilter(certificates));
         }
         spec.redirectPort()
-                .ifPresent(
-                        port -> all.add(new HttpsRedirectFilter(spec.address().getPort(), port)));
+                .ifPresent(port ->
+                        all.add(new HttpsRedirectFilter(spec.address().getPort(), port, spec.redirectsUnrouted())));
         return all;
     }
 

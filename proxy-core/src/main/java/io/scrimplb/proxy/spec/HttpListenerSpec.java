@@ -11,10 +11,26 @@ import java.util.OptionalInt;
  * @param redirectPort the port of the HTTPS listener to which requests are redirected; empty for no redirect. A
  *     redirecting listener still answers ACME challenges, and serves routes that are {@linkplain RouteSpec#plain exempt
  *     from the redirect}
+ * @param redirectsUnrouted whether requests that match no route of this listener are redirected too
  */
 public record HttpListenerSpec(
-        String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort, Optional<String> forParents)
+        String name,
+        InetSocketAddress address,
+        boolean tls,
+        OptionalInt redirectPort,
+        boolean redirectsUnrouted,
+        Optional<String> forParents)
         implements ListenerSpec {
+
+    /** Creates a listener whose redirect, if it has one, applies to all requests without a plain route. */
+    public HttpListenerSpec(
+            String name,
+            InetSocketAddress address,
+            boolean tls,
+            OptionalInt redirectPort,
+            Optional<String> forParents) {
+        this(name, address, tls, redirectPort, true, forParents);
+    }
 
     /** Creates a listener for ordinary clients, as opposed to parent load balancers. */
     public HttpListenerSpec(String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort) {

@@ -24,7 +24,7 @@ final class HttpsRedirectFilterTest {
         RequestHead head = new RequestHead();
         assertThat(head.parse(bytes, bytes.length, LimitSpec.defaults())).isNull();
 
-        byte[] reply = new HttpsRedirectFilter(plainPort, port)
+        byte[] reply = new HttpsRedirectFilter(plainPort, port, true)
                 .redirect(head, HttpsRedirectFilter.Kind.PERMANENT)
                 .render(false, "1", true, true);
 

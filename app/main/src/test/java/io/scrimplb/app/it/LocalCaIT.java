@@ -95,6 +95,40 @@ class LocalCaIT {
 
     @Test
     @Tag(Part.PROGRAMS)
+    void aLocalNameWithAPasswordIsRedirectedToHttpsAndNothingElseIs() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host("home", 1);
+        rig.applications(fabric, "home", "blog=3000");
+        String file = Files.writeString(directory.resolve("lb.yaml"), """
+                load-balancer-config: {state-dir: %s}
+                backend-config:
+                  applications:
+                    - {name: red, port: 3000, domains: [red.home.internal, "*.red.lan", red.example.com], password: "%2$s"}
+                    - {name: admin, port: 3000, domains: open.lan, paths: /admin, password: "%2$s"}
+                    - {name: open, port: 3000, domains: open.lan}
+                    - {name: plain, port: 3000, domains: plain.lan, password: "%2$s", plain-http: true}
+                """.formatted(
+                                directory.resolve("state"), "anna:$2y$04$" + "a".repeat(53)))
+                .toString();
+        List<String> home = fabric.on("home");
+        rig.scrimp("lb", "-c", file).under(home).start().awaitLog("load balancer ready");
+        assertThat(curl(home, "http://red.home.internal")).startsWith("HTTP/1.1 401");
+
+        Files.writeString(root(), succeed(rig.scrimp("certs", "ca", "-c", file).under(home)));
+        Waiting.until(
+                "HTTPS is on", () -> curl(home, "https://red.home.internal").contains(" 401"));
+
+        for (String place : List.of("red.home.internal/a?b", "x.red.lan/", "open.lan/admin")) {
+            assertThat(curl(home, "http://" + place)).startsWith("HTTP/1.1 301").contains("https://" + place);
+        }
+        assertThat(curl(home, "http://open.lan")).startsWith("HTTP/1.1 200");
+        assertThat(curl(home, "http://plain.lan")).startsWith("HTTP/1.1 401");
+        assertThat(curl(home, "http://red.example.com")).startsWith("HTTP/1.1 401");
+        assertThat(curl(home, "http://unknown.example.com")).startsWith("HTTP/1.1 404");
+    }
+
+    @Test
+    @Tag(Part.PROGRAMS)
     void anotherLoadBalancerKeepsTheRootThroughARotationAndARestart() throws Exception {
         Site site = new Site(rig, directory);
         String secret = succeed(rig.scrimp("config", "secret")).strip();

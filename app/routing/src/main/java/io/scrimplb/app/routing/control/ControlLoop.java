@@ -521,7 +521,9 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     private static String protocol(ListenerSpec listener) {
         if (listener instanceof HttpListenerSpec http) {
-            return http.tls() ? "https" : http.redirectPort().isPresent() ? "redirect" : "http";
+            return http.tls()
+                    ? "https"
+                    : http.redirectPort().isPresent() && http.redirectsUnrouted() ? "redirect" : "http";
         }
         return listener instanceof UdpListenerSpec ? "udp" : "tcp";
     }

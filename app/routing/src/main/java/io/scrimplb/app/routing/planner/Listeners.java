@@ -6,6 +6,7 @@ import io.scrimplb.app.core.certificates.CertificateNames;
 import io.scrimplb.app.core.certificates.TlsMaterial;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -93,6 +94,7 @@ final class Listeners {
         if (material.localRootPublished() && !localHttps.isEmpty()) {
             listeners.put(ListenPort.tcp(tls.httpsPort()), httpListener(tls.httpsPort(), true));
             routes.putAll(localHttps);
+            redirectLocalLogins(claims.defaultListenPort());
         }
     }
 
@@ -101,6 +103,34 @@ final class Listeners {
             return CLOSED_TLS;
         }
         return assignment.sharesServer(route) ? CLOSED_SERVER : CLOSED;
+    }
+
+    /** Sends the clients of local names to HTTPS if they must log in. The port serves its other routes as before. */
+    private void redirectLocalLogins(int port) {
+        SortedMap<Route, Target> onPort = at(port);
+        if (isEncrypted(port) || onPort.keySet().stream().noneMatch(this::needsLocalHttps)) {
+            return;
+        }
+        onPort.forEach((route, target) -> routes.put(route, new Target(target.upstream(), !needsLocalHttps(route))));
+        listeners.put(
+                ListenPort.tcp(port),
+                new HttpListenerSpec(
+                        Integer.toString(port),
+                        bindAddress(port),
+                        false,
+                        OptionalInt.of(tls.httpsPort()),
+                        false,
+                        Optional.empty()));
+    }
+
+    private boolean needsLocalHttps(Route route) {
+        MergedApplication application = assignment.served().get(route);
+        Target copy = localHttps.get(route.withPort(tls.httpsPort()));
+        if (application == null || copy == null || copy.upstream().equals(RouteSpec.NOBODY)) {
+            return false;
+        }
+        ApplicationSettings settings = application.first().settings();
+        return AuthSpec.protects(settings.filters(), List.of(route.host())) && !wantsPlainHttp(settings);
     }
 
     private void add(Route route, String upstream) {
