@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.process.CoreProblem;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
@@ -264,6 +265,11 @@ public final class ClusterIdentity {
             changed.write(directory);
         }
         use(changed);
+    }
+
+    /** Returns the files with a load balancer's secrets, whose rotation a restore must not undo. */
+    public static MergedFiles mergedOnRestore() {
+        return new MergedFiles("credentials/[^/]*[.]json", SavedCredential::keepRotations);
     }
 
     /**

@@ -191,9 +191,25 @@ record SavedCredential(
         return List.copyOf(secrets);
     }
 
-    /** Writes the credential durably to disk. */
-    void write(StateDirectory directory) throws IOException {
-        String text = Json.text(new Stored(
+    /**
+     * Gives a credential from a backup the secrets of this disk, if they have been rotated since. The older secret may
+     * be known to a revoked machine. All rotations keep the first secret, which thus identifies the cluster.
+     */
+    static String keepRotations(String restored, String present) {
+        try {
+            SavedCredential before = parse(restored);
+            List<ClusterSecret> secrets = parse(present).secrets();
+            boolean sameCluster = before.secrets.isEmpty() || secrets.indexOf(before.secrets.get(0)) == 0;
+            boolean rotated = secrets.size() >= Math.max(1, before.secrets.size())
+                    && !before.secrets.contains(secrets.get(secrets.size() - 1));
+            return sameCluster && rotated ? before.withSecrets(secrets).text() : restored;
+        } catch (IOException | SecretException | IllegalArgumentException missingOrDamaged) {
+            return restored;
+        }
+    }
+
+    private String text() {
+        return Json.text(new Stored(
                 origin,
                 cluster,
                 name,
@@ -202,6 +218,11 @@ record SavedCredential(
                 key.map(MachineKey::reveal),
                 addresses.stream().map(Seed::hostPort).toList(),
                 local.map(Seed::hostPort)));
+    }
+
+    /** Writes the credential durably to disk. */
+    void write(StateDirectory directory) throws IOException {
+        String text = text();
         try {
             // The directory may hold several credential files, and startup prefers the most recently modified one. So
             // write this file even if its content is unchanged.

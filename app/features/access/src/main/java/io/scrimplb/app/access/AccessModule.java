@@ -18,10 +18,12 @@ import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
+import io.scrimplb.io.Json;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
@@ -48,6 +50,11 @@ public final class AccessModule implements FeatureModule {
             case "ban" -> new BanCommand(context).spec();
             default -> FeatureModule.super.command(name, context);
         };
+    }
+
+    @Override
+    public List<MergedFiles> mergedOnRestore() {
+        return List.of(MergedFiles.ofTable(Logouts.FILE, Json::parse));
     }
 
     @Override

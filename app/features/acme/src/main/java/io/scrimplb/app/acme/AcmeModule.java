@@ -2,6 +2,7 @@ package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.config.AcmeSchema;
+import io.scrimplb.app.acme.local.LocalCa;
 import io.scrimplb.app.acme.local.LocalCaProblem;
 import io.scrimplb.app.acme.order.AcmeProblem;
 import io.scrimplb.app.acme.order.AcmeService;
@@ -13,10 +14,12 @@ import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import io.scrimplb.app.roles.balancer.OwnNameServers;
+import io.scrimplb.io.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -27,6 +30,11 @@ public final class AcmeModule implements FeatureModule {
     @Override
     public List<ConfigSection> sections() {
         return List.of(new AcmeSchema());
+    }
+
+    @Override
+    public List<MergedFiles> mergedOnRestore() {
+        return List.of(MergedFiles.ofTable(LocalCa.FILE, Json::parse));
     }
 
     @Override

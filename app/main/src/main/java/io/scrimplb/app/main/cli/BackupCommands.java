@@ -6,11 +6,15 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
+import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.file.ContainedFile;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.state.Backup;
 import io.scrimplb.app.core.process.state.Restoration;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.credentials.CredentialStore;
+import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
@@ -182,8 +186,8 @@ record BackupCommands(CommandContext context) {
                 if (!dryRun.getAsBoolean()) {
                     context.out()
                             .println(
-                                    "Start the load balancer or backend now. Then repeat any 'scrimp revoke' commands that"
-                                            + " you ran after the backup was made.");
+                                    "Start the load balancer or backend now. Revocations found on this disk were kept."
+                                            + " If the disk is new, repeat the 'scrimp revoke' commands that you ran after the backup.");
                 }
                 return ExitCode.OK;
             } catch (IOException e) {
@@ -197,7 +201,10 @@ record BackupCommands(CommandContext context) {
         if (used.isPresent()) {
             throw new CommandFailure("a process is using " + used.get() + "; " + Installation.CURRENT.stopAdvice());
         }
-        return restoration.run();
+        List<MergedFiles> merged =
+                new ArrayList<>(List.of(ClusterIdentity.mergedOnRestore(), CredentialStore.mergedOnRestore()));
+        ScrimpModules.ALL.forEach(module -> merged.addAll(module.mergedOnRestore()));
+        return restoration.run(merged, ContainedFile::openFile);
     }
 
     private static void print(PrintWriter report, Path path, Backup.Place place) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.roles.balancer;
 
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.backend.BackendCore;
 import java.util.List;
@@ -28,6 +29,11 @@ public interface FeatureModule extends ProblemCode.Catalogue {
     /** Describes a command to the parser. {@code name} is one of {@link #commandNames}. */
     default CommandSpec command(String name, CommandContext context) {
         throw new IllegalArgumentException("unknown command " + name);
+    }
+
+    /** Returns the module's files whose revocations a restore must keep. */
+    default List<MergedFiles> mergedOnRestore() {
+        return List.of();
     }
 
     /** Adds the module's features to a load balancer before startup. Must not start anything. */

@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -90,7 +91,21 @@ public record Backup(Instant made, List<Place> places, List<Path> leftOut) {
             String group,
             String permissions,
             FileTime modified,
-            @Nullable ByteBuffer content) {}
+            @Nullable ByteBuffer content) {
+        /** Returns an empty, private file that belongs to the owner of this directory. */
+        Item newFile(Path path) {
+            return new Item(path.toString(), owner, group, "rw-------", modified, ByteBuffer.allocate(0));
+        }
+
+        String text() {
+            return content == null ? "" : new String(content.array(), StandardCharsets.UTF_8);
+        }
+
+        Item withText(String text) {
+            return new Item(
+                    name, owner, group, permissions, modified, ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+        }
+    }
 
     private record Index(int format, Instant made, List<IndexedPlace> places) {}
 

@@ -3,10 +3,13 @@ package io.scrimplb.app.core.process.state;
 import io.scrimplb.io.IoErrorText;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -18,11 +21,15 @@ import java.nio.file.attribute.UserPrincipalLookupService;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +38,10 @@ import org.slf4j.LoggerFactory;
  * are untouched if the disk fills up. The existing files are then moved aside rather than deleted. Not thread-safe.
  */
 public final class Restoration {
-    /** Maximum depth of lock files within a state directory. */
-    private static final int LOCK_DEPTH = 4;
+    /** Maximum depth of lock files and revocations within a restored directory. */
+    private static final int MAX_DEPTH = 4;
+
+    private static final String KEPT_DIRECTORY = "^" + Pattern.quote(Backup.KEPT) + "[^/]*/";
 
     private static final String UID = "unix:uid";
     private static final String MODE = "unix:mode";
@@ -54,6 +63,34 @@ public final class Restoration {
          */
         private Path directory() {
             return isFile() ? Objects.requireNonNull(target.getParent()) : target;
+        }
+    }
+
+    /**
+     * Files that record revocations. A restore merges them instead of replacing them.
+     *
+     * @param names a regular expression for their paths within a state directory
+     * @param merger receives the text in the backup, which is empty if there is none, and the text on this disk. An
+     *     empty result creates no file
+     */
+    public record MergedFiles(String names, BinaryOperator<String> merger) {
+        /** For a table with one entry per line, whose reader merges repeated keys. Damaged lines are dropped. */
+        public static MergedFiles ofTable(String name, SavedState.Parser<?> parser) {
+            return new MergedFiles(
+                    Pattern.quote(SavedStates.DIRECTORY + "/" + name),
+                    (restored, present) -> Stream.concat(
+                                    restored.lines(), present.lines().filter(line -> isIntact(line, parser)))
+                            .distinct()
+                            .map(line -> line + '\n')
+                            .collect(Collectors.joining()));
+        }
+
+        private static boolean isIntact(String line, SavedState.Parser<?> parser) {
+            try {
+                return parser.parse(line) != null;
+            } catch (IOException | RuntimeException damaged) {
+                return false;
+            }
         }
     }
 
@@ -90,7 +127,7 @@ public final class Restoration {
     private static boolean hasLock(Path directory) throws IOException {
         try (Stream<Path> locks = Files.find(
                 directory,
-                LOCK_DEPTH,
+                MAX_DEPTH,
                 (path, about) -> about.isRegularFile() && path.endsWith(StateDirectory.LOCK_FILE))) {
             for (Path lock : locks.toList()) {
                 try (FileChannel file = FileChannel.open(lock, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS)) {
@@ -111,7 +148,7 @@ public final class Restoration {
      * Restores the files from the backup. The files that they replace are moved aside, into the directories that this
      * method returns.
      */
-    public List<Path> run() throws IOException {
+    public List<Path> run(List<MergedFiles> merged, Backup.Opener opener) throws IOException {
         Map<Step, Path> staged = new IdentityHashMap<>();
         List<Closeable> taken = new ArrayList<>();
         try {
@@ -128,7 +165,7 @@ public final class Restoration {
                 }
                 Path stage = Files.createTempDirectory(step.directory(), Backup.KEPT);
                 staged.put(step, stage);
-                write(step, stage, owner);
+                write(step.isFile() ? step : withRevocations(step, merged, opener), stage, owner);
             }
             List<Path> kept = new ArrayList<>();
             for (Step step : steps) {
@@ -146,6 +183,38 @@ public final class Restoration {
                 }
             }
         }
+    }
+
+    /** Also searches the files that earlier restores have moved aside, because such a restore may have been interrupted. */
+    private static Step withRevocations(Step step, List<MergedFiles> merged, Backup.Opener opener) throws IOException {
+        Map<String, Backup.Item> items = new LinkedHashMap<>();
+        step.place().items().forEach(item -> items.put(item.name(), item));
+        Path root = step.target().toRealPath();
+        List<Path> found;
+        try (Stream<Path> files = Files.find(root, MAX_DEPTH, (path, about) -> about.isRegularFile())) {
+            found = files.toList();
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+        for (Path file : found) {
+            Path name = Path.of(root.relativize(file).toString().replaceFirst(KEPT_DIRECTORY, ""));
+            Backup.Item directory = items.get(String.valueOf(name.getParent()));
+            for (MergedFiles kind : merged) {
+                if (directory != null && name.toString().matches("(.*/)?" + kind.names())) {
+                    try (InputStream in = Channels.newInputStream(opener.open(root, file))) {
+                        String present = new String(in.readNBytes(Backup.MAX_BYTES), StandardCharsets.UTF_8);
+                        Backup.Item restored = items.getOrDefault(name.toString(), directory.newFile(name));
+                        String text = kind.merger().apply(restored.text(), present);
+                        if (!text.isEmpty()) {
+                            items.put(restored.name(), restored.withText(text));
+                        }
+                    }
+                }
+            }
+        }
+        return new Step(
+                new Backup.Place(step.place().path(), step.place().usual(), List.copyOf(items.values())),
+                step.target());
     }
 
     /**

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
 import io.scrimplb.membership.Member;
@@ -34,6 +35,8 @@ public final class CredentialStore implements Feature {
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
+    private static final String FILE = "credentials.json";
+
     private final CredentialTable table;
     private final ReplicatedTable<CredentialTable.Entry> replicated;
     private final Worker worker;
@@ -41,10 +44,15 @@ public final class CredentialStore implements Feature {
 
     public CredentialStore(Peers peers, Roster roster, SavedStates files, Worker worker, InstantSource clock) {
         this.table = new CredentialTable(
-                files.file("credentials.json", "after a restart, invitations and revocations will be lost"), clock);
+                files.file(FILE, "after a restart, invitations and revocations will be lost"), clock);
         this.replicated = new ReplicatedTable<>(CredentialTable.DEFINITION, table.storage(), peers, roster, worker);
         this.worker = worker;
         this.clock = clock;
+    }
+
+    /** Returns the file with the revocations, the used invitations and the ended sessions. */
+    public static MergedFiles mergedOnRestore() {
+        return MergedFiles.ofTable(FILE, CredentialTable.DEFINITION.codec().decoder()::decode);
     }
 
     @Override

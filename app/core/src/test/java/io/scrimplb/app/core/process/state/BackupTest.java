@@ -57,7 +57,7 @@ final class BackupTest {
         Files.delete(file);
         Path elsewhere = directory.resolve("elsewhere");
 
-        assertThat(new Restoration(Backup.read(archive), elsewhere).run())
+        assertThat(new Restoration(Backup.read(archive), elsewhere).run(List.of(), ContainedFile::openFile))
                 .as("kept")
                 .isEmpty();
 
@@ -74,7 +74,7 @@ final class BackupTest {
         backup();
         new StateDirectory(state).below("credentials").write("other.json", "a newer secret");
 
-        List<Path> kept = new Restoration(Backup.read(archive), state).run();
+        List<Path> kept = new Restoration(Backup.read(archive), state).run(List.of(), ContainedFile::openFile);
 
         assertThat(state.resolve("credentials").toFile().list()).containsExactly("own.json");
         assertThat(kept.get(0).resolve("credentials/other.json")).hasContent("a newer secret");
@@ -87,7 +87,8 @@ final class BackupTest {
         backup().write(stream);
         Path elsewhere = directory.resolve("elsewhere");
 
-        new Restoration(Backup.read(new ByteArrayInputStream(stream.toByteArray()), "input"), elsewhere).run();
+        new Restoration(Backup.read(new ByteArrayInputStream(stream.toByteArray()), "input"), elsewhere)
+                .run(List.of(), ContainedFile::openFile);
 
         assertThat(elsewhere.resolve("credentials/own.json")).hasContent("the secret");
         assertThatThrownBy(() -> Backup.read(InputStream.nullInputStream(), "input"))
@@ -179,11 +180,12 @@ final class BackupTest {
         Files.setAttribute(link, "unix:uid", 4711, LinkOption.NOFOLLOW_LINKS);
 
         assertThatThrownBy(() -> backup(link)).hasMessageContaining("to another user's files");
-        assertThatThrownBy(() -> new Restoration(backup, link).run()).hasMessageContaining("to another user's files");
+        assertThatThrownBy(() -> new Restoration(backup, link).run(List.of(), ContainedFile::openFile))
+                .hasMessageContaining("to another user's files");
 
         Files.setAttribute(state, "unix:uid", 4711);
         Files.setPosixFilePermissions(state, PosixFilePermissions.fromString("rwxrwx---"));
-        var unused = new Restoration(backup, link).run();
+        var unused = new Restoration(backup, link).run(List.of(), ContainedFile::openFile);
         assertThat(Files.getAttribute(state, "unix:uid")).isEqualTo(4711);
         assertThat(rights(state)).isEqualTo("rwxrwx---");
     }

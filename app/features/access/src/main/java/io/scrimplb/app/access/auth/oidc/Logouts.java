@@ -30,6 +30,8 @@ import java.util.concurrent.CompletableFuture;
  * accounts, unless an attacker can predict the hash. A flood of logouts cannot grow the table or revive a cookie.
  */
 public final class Logouts implements AutoCloseable {
+    public static final String FILE = "logouts.jsonl";
+
     /** With 80 bytes per session, the file stays below 3 MB. */
     private static final int BUCKETS = 256;
 
@@ -109,7 +111,7 @@ public final class Logouts implements AutoCloseable {
 
     private Logouts(Peers peers, Roster roster, SavedStates files, Worker worker) {
         var definition = TableDefinition.of("logouts", Bucket.class, Bucket::key);
-        var file = files.file("logouts.jsonl", "after a restart, the cookies of users who logged out are valid again");
+        var file = files.file(FILE, "after a restart, the cookies of users who logged out are valid again");
         this.storage = new MapStorage<>(definition, Bucket::merge, file, BUCKETS);
         this.table = new ReplicatedTable<>(definition, storage, peers, roster, worker);
         this.worker = worker;
