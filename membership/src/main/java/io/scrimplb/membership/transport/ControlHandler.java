@@ -12,6 +12,7 @@ import io.scrimplb.membership.trust.EnrollmentClient;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.trust.TrustException;
 import io.scrimplb.membership.trust.VerifiedMember;
+import io.scrimplb.seed.address.Gateways;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -207,7 +208,20 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         trust.ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
         ControlMessage.Welcome welcome = policy.welcome(hello.versions(), handshakes.certificateFor(proof));
         connection.send(welcome);
-        opened(channel, hello.self(), decision.grant(), connection.remote());
+        opened(channel, hello.self(), decision.grant(), mayBeRelayed(decision.grant()) ? null : connection.remote());
+    }
+
+    /**
+     * Returns whether the source address of a member with a token proves nothing. A relay, such as Docker's or an SSH
+     * port forward, makes any machine appear to be this host or its gateway, and would give it their ports. Only the
+     * backend that shares this load balancer's credential is known to run here.
+     */
+    private boolean mayBeRelayed(Grant grant) {
+        InetAddress remote = connection.remote();
+        if (remote == null || proof == null || grant.claims().allowsAddress(remote)) {
+            return false;
+        }
+        return !handshakes.isOwn(proof) && (isOfThisHost(remote) || new Gateways().contains(remote));
     }
 
     private void lockOut(ControlMessage.Self other, boolean expired) {
@@ -253,12 +267,12 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns whether the address that we connected to belongs to this host, or true if unsure. The peer may still be
+     * Returns whether an address belongs to this host, or true if unsure. The peer may still be
      * on another machine, for example behind an SSH port forward.
      */
-    private static boolean isOfThisHost(@Nullable InetAddress dialled) {
+    private static boolean isOfThisHost(@Nullable InetAddress address) {
         try {
-            return dialled == null || dialled.isLoopbackAddress() || NetworkInterface.getByInetAddress(dialled) != null;
+            return address == null || address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
         } catch (SocketException e) {
             return true;
         }

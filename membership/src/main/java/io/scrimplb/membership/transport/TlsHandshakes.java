@@ -68,6 +68,10 @@ final class TlsHandshakes implements AutoCloseable {
         return proof != null && credentials().isRevoked(proof.credential());
     }
 
+    boolean isOwn(VerifiedMember proof) {
+        return credentials().isOwn(proof.credential());
+    }
+
     Applicant applicantOf(SSLSession session) throws TrustException {
         return credentials().applicantOf(session);
     }

@@ -45,8 +45,10 @@ public final class Credentials {
      * @param own this process's certificate chains, best first; never empty
      * @param retired the chains for former cluster secrets, used only to enroll machines that missed a rotation
      * @param signers the certificate issuers by CA fingerprint; empty if this member has only a join token
+     * @param credential the ID used to revoke this member, if it holds the secret; otherwise empty
      */
-    private record State(List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers) {
+    private record State(
+            List<Identity> own, List<Identity> retired, Map<String, CertificateSigner> signers, String credential) {
         ChainVerifier verifier() {
             return new ChainVerifier(own.stream().map(Identity::authority).toList());
         }
@@ -102,7 +104,8 @@ public final class Credentials {
         return new State(
                 accepted.stream().map(identity).toList(),
                 retired.stream().map(identity).toList(),
-                accepted.stream().collect(Collectors.toMap(ClusterSecret::fingerprint, Credentials::signer)));
+                accepted.stream().collect(Collectors.toMap(ClusterSecret::fingerprint, Credentials::signer)),
+                credential);
     }
 
     private static CertificateSigner signer(ClusterSecret secret) {
@@ -112,7 +115,7 @@ public final class Credentials {
 
     private static State stateOf(PublicKey key, JoinToken token) {
         List<X509Certificate> chain = List.of(token.signer().issue(key, Optional.empty()), token.certificate());
-        return new State(List.of(new Identity(token.authority(), chain)), List.of(), Map.of());
+        return new State(List.of(new Identity(token.authority(), chain)), List.of(), Map.of(), "");
     }
 
     /** Switches to a new secret and stops accepting all others. The member keeps its id and connections. */
@@ -125,6 +128,11 @@ public final class Credentials {
     public synchronized void use(JoinToken token) {
         state = stateOf(key.getPublic(), token);
         generation++;
+    }
+
+    /** Returns whether a credential has this member's ID, as that of the backend on a load balancer's machine does. */
+    public boolean isOwn(CredentialRef credential) {
+        return credential.id().equals(state.credential());
     }
 
     /** Returns a version number that increases whenever {@link #use} switches to a new secret or token. */
@@ -319,7 +327,7 @@ public final class Credentials {
             throw new TrustException(Reason.MALFORMED, "the received certificate is for another member");
         }
         var identity = new Identity(state.own().get(0).authority(), List.of(read(certificate)));
-        state = new State(List.of(identity), List.of(), Map.of());
+        state = new State(List.of(identity), List.of(), Map.of(), "");
     }
 
     /**

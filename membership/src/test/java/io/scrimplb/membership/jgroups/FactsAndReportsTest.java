@@ -63,7 +63,8 @@ class FactsAndReportsTest extends ClusterTest {
                         .getAddress())
                 .isEqualTo(lie);
         MemberFacts facts = lb.told().facts.get(liar.id());
-        assertThat(facts.address()).contains(loopback);
+        // A relay on this host could have brought a token's holder from anywhere.
+        assertThat(facts.address()).isEqualTo(secured ? Optional.empty() : Optional.of(loopback));
         assertThat(facts.claims()).isEqualTo(secured ? LIMITS : Claims.UNLIMITED);
         assertThat(CredentialRef.isId(facts.credential().id())).isEqualTo(secured);
     }

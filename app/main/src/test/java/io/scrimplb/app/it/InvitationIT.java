@@ -19,6 +19,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The life of a cluster that begins with {@code scrimp lb}, on public addresses. All applications listen on 127.0.0.1. */
 @Tag(Part.NETWORK)
@@ -143,6 +145,84 @@ class InvitationIT {
         stop("lb2 lb");
         start("lb2", "lb").awaitLog("was revoked");
         assertThat(isServed("lb1", "web", PATIENCE)).isTrue();
+    }
+
+    @Test
+    void aRevokedMachineStaysOutAfterARestoreOnTheSameDisk() throws Exception {
+        fabric.server("vps", 11);
+        rig.applications(HomeServer.class, fabric, "vps", "127.0.0.1", "8081");
+        start("lb1", "lb").awaitLog("load balancer ready");
+        backend("vps", "--join", invite("lb1", "vps"));
+        served("lb1", "vps");
+        command("lb1", "backup", "scrimp.zip");
+        command("lb1", "revoke", "vps");
+        stop("vps backend");
+        stop("lb1 lb");
+
+        command("lb1", "restore", "scrimp.zip");
+        start("lb1", "lb").awaitLog("load balancer ready");
+
+        assertThat(command("lb1", "members")).doesNotContain("vps");
+        backend("vps");
+        running.get("vps backend").awaitLog("was revoked");
+        assertThat(isServed("lb1", "vps")).isFalse();
+    }
+
+    /** The router stands for the host of a container, and its relay for Docker's. A relay beside the load balancer stands for ssh -L. */
+    @ParameterizedTest
+    @CsvSource({
+        "router, 192.168.1.1, 192.168.1.10, vps.test",
+        "router, fd00::1, [fd00::10], *",
+        "inside, 127.0.0.1, 127.0.0.1, vps.test",
+        "inside, 192.168.1.10, 192.168.1.10, *"
+    })
+    void aBackendBehindARelayGetsNoPortOfTheRelaysHost(String relay, String source, String target, String domains)
+            throws Exception {
+        Rig.find("socat", "socat");
+        fabric.server("router", 8);
+        fabric.behindNat("inside", "router");
+        fabric.output("router", "ip", "address", "add", "fd00::1/64", "dev", "lan", "nodad");
+        fabric.output("inside", "ip", "address", "add", "fd00::10/64", "dev", "eth0", "nodad");
+        fabric.output("inside", "ip", "route", "add", "default", "via", "fd00::1");
+        fabric.server("vps", 11);
+        fabric.output("vps", "ip", "address", "replace", source, "dev", "lo");
+        rig.applications(fabric, relay, "database=8081");
+        rig.applications(HomeServer.class, fabric, "vps", "0.0.0.0", "8081");
+        if (relay.equals("inside")) {
+            relay("router", 7000, "192.168.1.10:7000");
+        }
+        relay(relay, 7000, target + ":" + CLUSTER_PORT);
+        start("inside", "lb").awaitLog("load balancer ready");
+        String invitation = invite("inside", "vps", "--domains", domains, "--host", fabric.address(8) + ":7000");
+
+        for (String tunnel : List.of("off", "auto")) {
+            Scrimp backend = on("vps", "backend", "--app", "vps=8081,vps.test@8080", "--join", invitation)
+                    .environment("SCRIMP_TUNNEL", tunnel)
+                    .environment("SCRIMP_ADVERTISE_ADDRESS", source)
+                    .start();
+            if (tunnel.equals("off")) {
+                Waiting.until(
+                        "it has announced",
+                        () -> fabric.api("inside", "/api/v1/status").matches("(?s).*\"name\" ?: ?\"vps\".*"));
+                assertThat(page("inside", "vps", Duration.ofSeconds(2))).doesNotContain("database");
+                assertThat(fabric.api("inside", "/api/v1/status")).contains("may have been relayed");
+            } else {
+                served("inside", "vps");
+                // A direct path would be in use within half a second.
+                Callable<Boolean> probed = since(Duration.ofSeconds(2));
+                while (!probed.call()) {
+                    assertThat(page("inside", "vps", PATIENCE)).startsWith("hello");
+                }
+            }
+            backend.term();
+            backend.awaitExit();
+        }
+    }
+
+    private void relay(String host, int port, String target) throws IOException {
+        List<String> command = new ArrayList<>(fabric.on(host));
+        command.addAll(List.of("socat", "TCP-LISTEN:" + port + ",fork", "TCP:" + target));
+        rig.program(Path.of(command.remove(0)), command.toArray(String[]::new));
     }
 
     @Test
@@ -315,9 +395,13 @@ class InvitationIT {
     }
 
     /** The client is on the host of the load balancer, so that its own requests are not on the wire. */
-    private boolean isServed(String loadBalancer, String name, Duration limit) throws Exception {
+    private String page(String loadBalancer, String name, Duration limit) throws Exception {
         String curl = "curl -s -m " + limit.toSeconds() + " -H 'Host: " + name + ".test' 127.0.0.1:8080; true";
-        return fabric.output(loadBalancer, "sh", "-c", curl).startsWith("hello");
+        return fabric.output(loadBalancer, "sh", "-c", curl);
+    }
+
+    private boolean isServed(String loadBalancer, String name, Duration limit) throws Exception {
+        return page(loadBalancer, name, limit).startsWith("hello");
     }
 
     /** Does not wait for a request that stands in the queue. */

@@ -24,8 +24,8 @@ import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.WakeProgress;
+import io.scrimplb.seed.address.Gateways;
 import java.net.InetSocketAddress;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -95,7 +95,7 @@ public final class LoadBalancer implements RunningRole {
                 .withTokens(ClusterSetup.endpointTokens(identity.original()))
                 .withAccessLog(accessLog));
         if (ContainerGateways.IS_BRIDGED) {
-            proxy.setRelays(new ContainerGateways(Path.of("/proc/net"))::contains);
+            proxy.setRelays(new Gateways()::contains);
         }
         proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());
         LoadBalancer balancer;

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.application.AnnouncementRequest;
 import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -25,6 +26,8 @@ import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.LeaseView;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.seed.address.Gateways;
+import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetAddress;
@@ -146,6 +149,12 @@ public final class AnnouncementResources {
      */
     private static void checkAddress(InetAddress address, InetAddress client, Claims claims)
             throws RequestRefusedException {
+        if (address.equals(client) && !claims.allowsAddress(address) && isRelay(client)) {
+            throw new RequestRefusedException(
+                    403,
+                    "this request comes from " + client.getHostAddress() + ", which relays the connections of other"
+                            + " machines; allow the server's address with 'scrimp token create --addresses'");
+        }
         if (!address.equals(client) && !claims.allowsAddress(address)) {
             throw new RequestRefusedException(
                     403,
@@ -154,6 +163,11 @@ public final class AnnouncementResources {
                             + ", where this request comes from. Send the request from the announced address, or"
                             + " allow that address with 'scrimp token create --addresses'");
         }
+    }
+
+    /** Docker relays a published port from the container's gateway, and Podman from the container's own address. */
+    private static boolean isRelay(InetAddress client) {
+        return new Gateways().contains(client) || (ContainerGateways.IS_BRIDGED && HostAddresses.isLocal(client));
     }
 
     private Reply end(AdminRequest request) throws IOException {

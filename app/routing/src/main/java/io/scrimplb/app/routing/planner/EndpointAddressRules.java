@@ -175,6 +175,10 @@ public record EndpointAddressRules(
         if (TunnelAddress.is(host) && !host.equals(seen)) {
             return Verdict.refused(RegistryProblem.ADDRESS_OF_OTHER_TUNNEL.of(arg("address", shown)));
         }
+        boolean named = !limited || facts.claims().allowsAddress(host);
+        if (!named && seen == null) {
+            return Verdict.refused(RegistryProblem.ADDRESS_BEHIND_RELAY.of(arg("address", shown)));
+        }
         boolean onThisHost = seen != null && isThisHost(seen);
         if (!onThisHost
                 && (reachesThisHost(host)
@@ -184,7 +188,6 @@ public record EndpointAddressRules(
                             ? RegistryProblem.ADDRESS_NEEDS_TUNNEL.of(arg("address", shown))
                             : RegistryProblem.ADDRESS_OF_THIS_HOST.of(arg("address", shown)));
         }
-        boolean named = !limited || facts.claims().allowsAddress(host);
         // An operator's backend on this host may announce any private address, such as a container's. This is safe
         // because the backend can already reach the same networks.
         boolean sameNetworks = onThisHost
@@ -192,14 +195,9 @@ public record EndpointAddressRules(
                 && application.host() != null
                 && PrivateAddresses.isPrivate(host);
         boolean proven = host.equals(seen) || (onThisHost && reachesThisHost(host)) || sameNetworks;
-        if (!named && !proven) {
-            return Verdict.refused(RegistryProblem.ADDRESS_NOT_PROVEN.of(
-                    arg("address", shown),
-                    arg(
-                            "origin",
-                            seen == null
-                                    ? "an address that this load balancer has not verified yet"
-                                    : seen.getHostAddress())));
+        if (seen != null && !named && !proven) {
+            return Verdict.refused(
+                    RegistryProblem.ADDRESS_NOT_PROVEN.of(arg("address", shown), arg("origin", seen.getHostAddress())));
         }
         // Do not let a backend claim another load balancer's address. Connecting from that address proves nothing,
         // because every connection that the load balancer forwards comes from there too.

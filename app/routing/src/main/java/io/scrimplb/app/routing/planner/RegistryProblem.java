@@ -42,6 +42,10 @@ public enum RegistryProblem implements ProblemCode {
             "The backend announces {address} but connects from {origin}. Its join token allows"
                     + " only the address that it connects from and any addresses listed in the token.",
             "If the announced address is right, join with a token created with --addresses {address}.")),
+    ADDRESS_BEHIND_RELAY(leftOut(
+            "The backend announces {address}, which this load balancer cannot verify. A connection from a gateway or"
+                    + " from the load balancer's own machine may have been relayed from anywhere.",
+            "Set 'tunnel' to 'auto' on that backend.")),
     ADDRESS_OF_OTHER_BALANCER(leftOut(
             "The address {address} belongs to another load balancer, and the backend's join token does not list"
                     + " that address.",

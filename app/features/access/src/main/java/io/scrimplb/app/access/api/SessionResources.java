@@ -316,8 +316,8 @@ public final class SessionResources {
             return now(Reply.text(
                     409,
                     "the console cannot be reached from outside this container. Set SCRIMP_CONSOLE_DOMAIN to a domain"
-                            + " with HTTPS. Alternatively, set SCRIMP_ADMIN_ADDRESS=0.0.0.0:9494 and"
-                            + " SCRIMP_GENERATE_ADMIN_TOKEN=true, and publish the port 127.0.0.1:9494:9494"));
+                            + " with HTTPS. Alternatively, start it with the compose.yaml of the Compose guide, which"
+                            + " publishes the console on 127.0.0.1:9494"));
         }
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow()));
         Optional<String> forward = published.isPresent() ? Optional.empty() : sshForward(admin.orElseThrow());
@@ -360,8 +360,11 @@ public final class SessionResources {
         return "http://" + AddressText.of(reachable(bound));
     }
 
+    /** A container's port is published on the loopback address of its host. */
     private static InetSocketAddress reachable(InetSocketAddress bound) {
-        return bound.getAddress().isAnyLocalAddress() ? new InetSocketAddress("127.0.0.1", bound.getPort()) : bound;
+        return bound.getAddress().isAnyLocalAddress() || ContainerGateways.IS_BRIDGED
+                ? new InetSocketAddress("127.0.0.1", bound.getPort())
+                : bound;
     }
 
     private static Optional<String> sshForward(InetSocketAddress bound) {
