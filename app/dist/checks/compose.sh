@@ -12,6 +12,8 @@ check_compose() {
   check_compose_start
   check_compose_sites
   check_compose_console
+  check_compose_admin_network
+  check_compose_reused_address
   check_compose_protection
   check_compose_backup
   check_compose_second_machine
@@ -116,7 +118,7 @@ compose_prints() { [[ $(type_on server "$2" | tee -a /dev/stderr) == *"$1"* ]]; 
 inspect_on_server() { on server docker inspect --format "{{$2}}" "$1"; }
 
 check_compose_start() {
-  (($(wc -l <"$docker/compose.yaml") <= 20)) || fail "compose.yaml has more than 20 lines"
+  (($(wc -l <"$docker/compose.yaml") <= 22)) || fail "compose.yaml has more than 22 lines"
   patience=$((4 * patience)) quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide Start)"
   has "the files that the load balancer has loaded" /var/cache/scrimplb/classes- \
     "$(on server cat "/proc/$(inspect_on_server scrimp-lb-1 .State.Pid)/maps")"
@@ -177,9 +179,73 @@ check_compose_console() {
   await "the certificate of the console" site_answers 200 console.example.com
   check_console_link server http://127.0.0.1:9494
   check_console_link internet https://console.example.com
-  has "the API, asked by another container" 401 \
-    "$(on server docker exec stray /busybox wget -qO- "http://$(inspect_on_server scrimp-lb-1 .NetworkSettings.Networks.web.IPAddress):9494/api/v1/status" 2>&1)"
   say "Chromium logs in to the console on the host and at its domain"
+}
+
+# address_in CONTAINER NETWORK
+address_in() { inspect_on_server "$1" "(index .NetworkSettings.Networks \"$2\").IPAddress"; }
+
+# in_container MACHINE CONTAINER COMMAND...: runs a program of the machine in the network of the container.
+in_container() { on "$1" nsenter --net --target "$(on "$1" docker inspect --format '{{.State.Pid}}' "$2")" "${@:3}"; }
+
+# admin_status ADDRESS COMMAND...: the command runs curl. Prints 000 if there is no answer.
+admin_status() { "${@:2}" curl --silent --max-time 2 --output /dev/null --write-out '%{http_code}' "http://$1/healthz" || true; }
+
+# The attacker changes routes and addresses. With raw sockets, which containers have by default, it could send the same packets.
+check_compose_admin_network() {
+  local attacker=(in_container server attacker) web own address
+  quietly on server docker run --detach --name attacker --network web nginx
+  web=$(address_in scrimp-lb-1 web)
+  own=$(address_in scrimp-lb-1 0-scrimp)
+  for address in "$web" "$own" "$public" 172.17.0.1; do
+    same "the admin API at $address, asked by a container" 000 "$(admin_status "$address:9494" "${attacker[@]}")"
+  done
+  "${attacker[@]}" ip route add "$own" via "$web"
+  same "the admin API, asked through the other network" 000 "$(admin_status "$own:9494" "${attacker[@]}")"
+
+  "${attacker[@]}" ip address add "$web/32" dev eth0
+  on server docker exec attacker /busybox httpd -p 9494 -h /www
+  await "the stolen address" is_stolen "$web"
+  same "the published console during the attack" 401 "$(admin_status 127.0.0.1:9494 on server)"
+  quietly is_stolen "$web"
+  quietly on server docker rm --force attacker
+  on server ip neighbour flush to "$web"
+  say "a container gets no answer from the admin API, and no request for the console if it steals the address by ARP"
+}
+
+is_stolen() {
+  in_container server attacker busybox arping -q -U -c 1 -I eth0 "$1" || true
+  prints Hello on server curl --silent --max-time 2 "http://$1:9494/"
+}
+
+# Docker gives the address of a removed container to the next one that starts.
+check_compose_reused_address() {
+  local name address end
+  for name in aa bb; do
+    # The stand-in for DNS would answer for any name.
+    get --data "{\"host\": \"$name\"}" http://127.0.0.1:8055/set-servfail
+    quietly on server docker run --detach --name $name --network web nginx
+    on server docker exec $name /busybox sh -c "printf $name >/www/index.html"
+    quietly type_on server "scrimp add $name=http://$name:80,$name.example.com"
+    await "the container $name" site_answers "$name 200" $name.example.com
+  done
+  quietly type_on server 'echo secret | scrimp add bb --password anna'
+  quietly site_answers 401 bb.example.com
+  address=$(address_in aa web)
+  quietly on server sh -ec 'docker rm --force aa; docker restart bb'
+  same "the address of bb" "$address" "$(address_in bb web)"
+  # The time that the load balancer has to notice.
+  sleep 2
+  end=$((SECONDS + 5))
+  while ((SECONDS < end)); do
+    same "the answer for the removed container" 502 "$(ask_site aa.example.com --output /dev/null --write-out '%{http_code}')"
+  done
+  ! type_on server 'scrimp status aa' | grep -w ok || fail "the status calls the removed container ok"
+  await "bb at its new address" site_answers 'bb 200' bb.example.com --user anna:secret
+  quietly on server docker run --detach --name aa --network web nginx
+  await "the re-created container" site_answers 'Hello 200' aa.example.com
+  quietly type_on server 'scrimp remove aa; scrimp remove bb; docker rm --force aa bb'
+  say "the domain of a removed container does not lead to the container that gets its address"
 }
 
 check_compose_protection() {
@@ -198,7 +264,7 @@ check_compose_protection() {
   via="[$public6]" quietly site_answers 403 intranet.example.com
   ip -n internet address add 10.9.9.9/32 dev switch
   await "a private client" site_answers 'Hello 200' intranet.example.com --interface 10.9.9.9
-  quietly type_on server 'scrimp ban 172.16.0.0/12 fd5c:a11b:7e3d::/64'
+  quietly type_on server 'scrimp ban 172.16.0.0/12 fd5c:a11b:7e3d::/48'
   via="[$public6]" quietly site_answers '0.0.0.0 200' echo.example.com
   follow_compose IPv6
   via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8:0:0:0:0:0:1 200' echo.example.com
@@ -257,6 +323,7 @@ check_compose_second_machine() {
   await "the container behind NAT" site_answers 'Hello 200' photos.example.com
   quietly type_on home 'cd scrimp; docker compose up -d --force-recreate'
   await "the container after the backend was re-created" site_answers 'Hello 200' photos.example.com
+  same "the backend's admin API, asked by a container" 000 "$(admin_status 172.17.0.1:9495 in_container home photos)"
   same "the machines" "home server" "$(type_on server 'scrimp members' | awk 'NR > 1 { print $1 }' | sort | xargs)"
 
   quietly type_on home 'cd scrimp; docker compose down'

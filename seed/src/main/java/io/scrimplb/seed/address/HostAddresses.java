@@ -129,8 +129,14 @@ public final class HostAddresses {
     /** Returns the source address of the default route for the address family, if there is one. */
     static Optional<InetAddress> defaultRoute(StandardProtocolFamily family) {
         String far = family == StandardProtocolFamily.INET ? FAR_IPV4 : FAR_IPV6;
+        return IpLiteral.parse(far).flatMap(HostAddresses::sourceFor);
+    }
+
+    /** Returns the address from which this host sends to {@code other}, unless that is loopback. Sends no packet. */
+    public static Optional<InetAddress> sourceFor(InetAddress other) {
+        var family = other instanceof Inet4Address ? StandardProtocolFamily.INET : StandardProtocolFamily.INET6;
         try (DatagramChannel channel = DatagramChannel.open(family)) {
-            channel.connect(new InetSocketAddress(InetAddress.getByName(far), DISCARD_PORT));
+            channel.connect(new InetSocketAddress(other, DISCARD_PORT));
             return channel.getLocalAddress() instanceof InetSocketAddress local
                             && !local.getAddress().isAnyLocalAddress()
                             && !local.getAddress().isLoopbackAddress()

@@ -4,8 +4,10 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -109,7 +111,7 @@ final class AdminHandler {
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
         boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
-        boolean localCheck = reads && client.isLoopbackAddress() && !forwarded && isOpenOnLoopback(path);
+        boolean localCheck = reads && !forwarded && isOpenOnLoopback(path) && isOnThisMachine(client);
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
         Caller caller = !everybody
@@ -151,6 +153,11 @@ final class AdminHandler {
      */
     private boolean isOpenOnLoopback(String path) {
         return HEALTH_CHECKS.contains(path) || (path.equals(METRICS) && !authentication.hasAdminToken());
+    }
+
+    /** A container's health check connects to the container's own address, if the server listens only there. */
+    private static boolean isOnThisMachine(InetAddress client) {
+        return client.isLoopbackAddress() || (ContainerGateways.IS_BRIDGED && HostAddresses.isLocal(client));
     }
 
     private Reply withSocketIfRefused(Reply reply) {

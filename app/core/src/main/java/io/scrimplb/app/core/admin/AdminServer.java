@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.app.core.process.ContainerGateways;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.seed.address.HostAddresses;
@@ -256,8 +257,24 @@ public final class AdminServer implements AutoCloseable {
             this.handler = handler;
         }
 
+        /**
+         * Linux accepts packets for any of a container's addresses on all of its networks. An admin address in one
+         * network must not be reachable from the others, which applications join.
+         */
+        private static boolean isFromOtherNetwork(Channel channel) {
+            return channel.parent().localAddress() instanceof InetSocketAddress bound
+                    && channel.remoteAddress() instanceof InetSocketAddress client
+                    && !bound.getAddress().isAnyLocalAddress()
+                    && !bound.getAddress().isLoopbackAddress()
+                    && !HostAddresses.sourceFor(client.getAddress()).equals(Optional.of(bound.getAddress()));
+        }
+
         @Override
         protected void initChannel(Channel channel) {
+            if (ContainerGateways.IS_BRIDGED && isFromOtherNetwork(channel)) {
+                var unused = channel.close();
+                return;
+            }
             HttpDecoderConfig bounds = new HttpDecoderConfig()
                     .setMaxInitialLineLength(MAX_REQUEST_LINE_BYTES)
                     .setMaxHeaderSize(MAX_HEADER_BYTES);

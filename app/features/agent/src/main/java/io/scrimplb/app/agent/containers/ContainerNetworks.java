@@ -148,12 +148,16 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
 
     /**
      * Returns a network of the container in which this process runs, or empty if this process is not in a container.
+     * Docker publishes ports through the network whose name comes first. Applications should not join that network,
+     * so the last one is chosen.
      */
     Optional<Container.Network> ownNetwork(Collection<Container> all) {
         return all.stream()
                 .flatMap(container -> container.networking().networks().stream())
                 .filter(network -> !network.address().isLoopbackAddress() && interfaces.containsKey(network.address()))
-                .min(Comparator.comparing(network -> network.gateway().isEmpty()));
+                .max(Comparator.comparing(
+                                (Container.Network network) -> network.gateway().isPresent())
+                        .thenComparing(Container.Network::name));
     }
 
     /**
