@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.AcmeBalancers.LoadBalancer;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.Part;
@@ -14,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.Security;
 import java.security.cert.X509Certificate;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -184,6 +186,29 @@ class PebbleOrdersIT {
 
             await().atMost(HELLO_TIMEOUT).until(() -> leaf(restarted).isPresent());
             assertThat(Files.readAllLines(said)).startsWith("present").endsWith("cleanup");
+        }
+    }
+
+    @Test
+    void aRecordThatCannotBeConfirmedDoesNotPreventARenewalNearTheEnd() throws Exception {
+        try (Pebble pebble = pebble(RefusingAddress.portForLater(), RefusingAddress.portForLater())) {
+            pebble.root();
+            Path hook = Files.writeString(
+                    directory.resolve("doubting-hook"), "#!/bin/sh\n" + pebble.hook() + " \"$@\"\nexit 1\n");
+            Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
+            AcmeSettings settings = settings(pebble, "one", AcmeConfig.Challenge.DNS_01, Optional.of(hook));
+            Instant now = Instant.now();
+            var state = new AcmeState(
+                    new StateDirectory(settings.state()).below("acme").below(settings.authorityName()),
+                    Clock.systemUTC());
+            state.add(new SampleAuthority().issue(HOST, now.minus(Duration.ofDays(89)), now.plus(Duration.ofDays(1))));
+            state.close();
+            LoadBalancer loadBalancer = cluster.join(settings);
+            X509Certificate old = leaf(loadBalancer).orElseThrow();
+
+            loadBalancer.service.held(ofOperator(HOST));
+
+            await().atMost(HELLO_TIMEOUT).until(() -> !leaf(loadBalancer).equals(Optional.of(old)));
         }
     }
 

@@ -77,7 +77,8 @@ public final class AcmeSchema implements ConfigSection {
                     "check",
                     ScalarTypes.BOOLEAN,
                     "Before ordering a certificate, checks that the domain points to this load balancer,"
-                            + " directly or through a CDN.")
+                            + " directly or through a CDN. The check never prevents a renewal in the last sixth of a"
+                            + " certificate's lifetime.")
             .defaultsTo("true");
     private static final Key<Integer> HTTP_PORT = Key.of(
                     "http-port",

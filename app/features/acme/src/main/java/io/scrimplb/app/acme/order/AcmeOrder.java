@@ -94,17 +94,21 @@ final class AcmeOrder {
     private final HostRecord record;
     private final PendingKeys keys;
     private final Optional<IssuedCertificate> predecessor;
+    private final boolean urgent;
 
     /**
      * @param record the history of earlier certificate orders for {@code host}
      * @param predecessor the certificate being renewed, or empty if there is none
+     * @param urgent whether that certificate is near its end. None of our own checks then prevents the order
      */
     AcmeOrder(
             OrderContext context,
             String host,
             HostRecord record,
             PendingKeys keys,
-            Optional<IssuedCertificate> predecessor) {
+            Optional<IssuedCertificate> predecessor,
+            boolean urgent) {
+        this.urgent = urgent;
         this.context = context;
         this.host = host;
         this.record = record;
@@ -120,7 +124,7 @@ final class AcmeOrder {
         String token = UUID.randomUUID().toString();
         var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
         try {
-            context.show(probe);
+            context.show(probe, urgent);
             return context.fetch(probe).outcome() == PreflightCheck.Outcome.OURS;
         } finally {
             context.hide(probe);
@@ -138,13 +142,15 @@ final class AcmeOrder {
             Set<InetAddress> own = context.addresses();
             Optional<String> objection = PreflightCheck.objection(host, resolved, own);
             if (objection.isPresent()) {
-                boolean mayUseHttp = settings.challenge() != AcmeConfig.Challenge.TLS_ALPN_01;
-                if (!mayUseHttp || !PreflightCheck.mayBeProxied(resolved, own) || !arrivesHere()) {
+                // Behind a proxy, use HTTP-01. A TLS-ALPN-01 challenge cannot pass through a proxy that terminates TLS.
+                proxied = settings.challenge() != AcmeConfig.Challenge.TLS_ALPN_01
+                        && PreflightCheck.mayBeProxied(resolved, own)
+                        && arrivesHere();
+                // An address that we do not know may belong to an absent load balancer.
+                boolean inDoubt = !resolved.isEmpty() && context.missesLoadBalancer();
+                if (!proxied && !inDoubt && !urgent) {
                     throw OrderFailure.local(objection.get());
                 }
-                // The host is behind a proxy, so use HTTP-01. A TLS-ALPN-01 challenge cannot pass through a proxy that
-                // terminates TLS.
-                proxied = true;
             }
         }
         AcmeConfig.Challenge type = proxied ? AcmeConfig.Challenge.HTTP_01 : inTurn;
@@ -156,7 +162,7 @@ final class AcmeOrder {
                 boolean resumed =
                         record.order().equals(Optional.of(order.getLocation().toString()));
                 for (Authorization authorization : order.getAuthorizations()) {
-                    new DomainValidation(context, host, type, resolved).run(authorization, resumed);
+                    new DomainValidation(context, host, type, resolved, urgent).run(authorization, resumed);
                 }
                 return finish(order);
             } catch (AcmeServerException e) {

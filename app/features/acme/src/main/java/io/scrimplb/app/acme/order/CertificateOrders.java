@@ -102,13 +102,17 @@ final class CertificateOrders {
             }
             Optional<String> problem = diskWorks ? Optional.empty() : state.checkWritable();
             diskWorks = problem.isEmpty();
-            if (problem.isPresent()) {
+            boolean urgent = state.certificates()
+                    .certificate(host)
+                    .filter(certificate -> RenewalSchedule.isNearEnd(certificate, now))
+                    .isPresent();
+            if (problem.isPresent() && !urgent) {
                 // Do not order a certificate that cannot be saved. Every restart would lose it and order it again.
                 failed(host, OrderFailure.local(problem.get()).forAllHosts());
                 publisher.markStale();
                 break;
             }
-            order(host);
+            order(host, urgent);
         }
         askForRenewalInfo(now);
     }
@@ -164,13 +168,14 @@ final class CertificateOrders {
         return renewals;
     }
 
-    private void order(String host) {
+    private void order(String host, boolean urgent) {
         AcmeOrder order = new AcmeOrder(
                 context,
                 host,
                 state.ledger().host(host),
                 state.pendingKeys(),
-                state.certificates().certificate(host));
+                state.certificates().certificate(host),
+                urgent);
         running.put(host, workers.start(state.now(), task -> run(host, order, task)));
     }
 

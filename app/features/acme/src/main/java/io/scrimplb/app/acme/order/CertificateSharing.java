@@ -97,6 +97,7 @@ final class CertificateSharing {
     private final AcmeState state;
     private final String authority;
     private final Peers peers;
+    private final Roster roster;
     private final Worker worker;
     private final Supplier<Set<InetAddress>> ownAddresses;
     private final Runnable onChange;
@@ -120,6 +121,7 @@ final class CertificateSharing {
         this.state = state;
         this.authority = authority;
         this.peers = peers;
+        this.roster = roster;
         this.worker = worker;
         this.ownAddresses = ownAddresses;
         this.onChange = onChange;
@@ -256,5 +258,10 @@ final class CertificateSharing {
         Set<InetAddress> all = new HashSet<>(ownAddresses.get());
         all.addAll(state.members().addresses());
         return all;
+    }
+
+    /** Returns whether a known load balancer is not in the cluster. May be called on any thread. */
+    boolean missesLoadBalancer() {
+        return !roster.away().isEmpty();
     }
 }

@@ -37,9 +37,19 @@ final class DomainValidation {
     private final String host;
     private final AcmeConfig.Challenge type;
     private final Collection<InetAddress> resolved;
+    private final boolean urgent;
 
-    /** @param resolved addresses of the host; empty if they were not checked */
-    DomainValidation(OrderContext context, String host, AcmeConfig.Challenge type, Collection<InetAddress> resolved) {
+    /**
+     * @param resolved addresses of the host; empty if they were not checked
+     * @param urgent whether to ask the CA even if we expect the validation to fail
+     */
+    DomainValidation(
+            OrderContext context,
+            String host,
+            AcmeConfig.Challenge type,
+            Collection<InetAddress> resolved,
+            boolean urgent) {
+        this.urgent = urgent;
         this.context = context;
         this.settings = context.settings();
         this.host = host;
@@ -98,8 +108,8 @@ final class DomainValidation {
         Http01Challenge challenge = offered(authorization, Http01Challenge.class);
         SharedChallenge.Http shown = new SharedChallenge.Http(host, challenge.getToken(), challenge.getAuthorization());
         try {
-            context.show(shown);
-            if (settings.check()) {
+            context.show(shown, urgent);
+            if (settings.check() && !urgent) {
                 check(shown);
             }
             validate(authorization, challenge);
@@ -127,7 +137,7 @@ final class DomainValidation {
         TlsAlpn01Challenge challenge = offered(authorization, TlsAlpn01Challenge.class);
         SharedChallenge.Alpn shown = SharedChallenge.Alpn.of(host, challenge.getAcmeValidation());
         try {
-            context.show(shown);
+            context.show(shown, urgent);
             validate(authorization, challenge);
         } finally {
             context.hide(shown);
@@ -139,7 +149,7 @@ final class DomainValidation {
         DnsSolver.Proof proof = null;
         try {
             proof = prepare(challenge);
-            proof.present();
+            present(proof);
             validate(authorization, challenge);
         } catch (IOException e) {
             throw OrderFailure.local(String.valueOf(e.getMessage()));
@@ -152,6 +162,21 @@ final class DomainValidation {
             if (proof != null && !Thread.currentThread().isInterrupted()) {
                 proof.cleanup();
             }
+        }
+    }
+
+    /** The record may be in place although we cannot confirm it. */
+    private void present(DnsSolver.Proof proof) throws IOException, InterruptedException {
+        try {
+            proof.present();
+        } catch (IOException e) {
+            if (!urgent) {
+                throw e;
+            }
+            LOG.warn(
+                    "{}; asking the CA anyway, because the certificate of {} is near its end",
+                    OrderFailure.printable(String.valueOf(e.getMessage())),
+                    host);
         }
     }
 

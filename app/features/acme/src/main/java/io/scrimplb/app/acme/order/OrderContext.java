@@ -109,9 +109,10 @@ final class OrderContext {
     /**
      * Publishes a challenge and waits until all load balancers are serving it.
      *
+     * @param urgent whether to go on without the load balancers that do not confirm in time
      * @throws OrderFailure if a load balancer does not confirm in time
      */
-    void show(SharedChallenge challenge) throws OrderFailure, InterruptedException {
+    void show(SharedChallenge challenge, boolean urgent) throws OrderFailure, InterruptedException {
         // Completes once all load balancers serve the challenge. If we stop waiting, we must cancel this future, or
         // ActiveChallenges keeps it in memory.
         CompletableFuture<Void> everywhere = new CompletableFuture<>();
@@ -126,6 +127,9 @@ final class OrderContext {
             try {
                 everywhere.get(CertificateSharing.SHOW_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (TimeoutException | ExecutionException e) {
+                if (urgent) {
+                    return;
+                }
                 String who = workers.call(() -> state.challenges().missing(challenge, revision));
                 throw OrderFailure.local(who + " did not become ready to answer the CA's challenge within "
                         + CertificateSharing.SHOW_TIMEOUT.toSeconds() + " s");
@@ -149,7 +153,12 @@ final class OrderContext {
         return workers.call(() -> publisher.rights(host));
     }
 
-    /** Returns the addresses of all load balancers. */
+    /** Returns whether a load balancer is absent, so that {@link #addresses} is incomplete. */
+    boolean missesLoadBalancer() {
+        return sharing.missesLoadBalancer();
+    }
+
+    /** Returns the addresses of all load balancers in the cluster. */
     Set<InetAddress> addresses() throws InterruptedException {
         return workers.call(sharing::addresses);
     }

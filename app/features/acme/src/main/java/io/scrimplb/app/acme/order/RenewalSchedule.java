@@ -102,6 +102,12 @@ final class RenewalSchedule {
         return chosen.isAfter(latest) ? latest : chosen;
     }
 
+    /** Returns whether a certificate has expired, or has entered the part of its lifetime that is reserved for retries. */
+    static boolean isNearEnd(IssuedCertificate certificate, Instant now) {
+        Duration lifetime = Duration.between(certificate.notBefore(), certificate.notAfter());
+        return !now.isBefore(certificate.notAfter().minus(part(lifetime, RESERVE)));
+    }
+
     private static Duration part(Duration whole, double part) {
         return Duration.ofMillis(Math.round(whole.toMillis() * part));
     }

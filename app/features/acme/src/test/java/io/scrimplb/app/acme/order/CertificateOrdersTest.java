@@ -11,8 +11,11 @@ import io.scrimplb.app.core.peers.Rosters;
 import io.scrimplb.app.core.peers.SimulatedNetwork;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -44,6 +47,8 @@ class CertificateOrdersTest {
     });
     private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private AcmeState state;
+    private SimulatedNetwork network;
+    private boolean checks;
 
     @AfterEach
     void end() {
@@ -78,6 +83,44 @@ class CertificateOrdersTest {
         }
     }
 
+    /** Our address is public, so the check takes the address of {@code localhost} for a stranger's. */
+    @Test
+    void anUnknownAddressPreventsAnOrderOnlyWhileNoLoadBalancerIsAbsent() throws Exception {
+        try (SilentAuthority authority = new SilentAuthority()) {
+            checks = true;
+            CertificateOrders orders = orders(AcmeConfig.Challenge.TLS_ALPN_01, authority.directory(), "localhost");
+            tick(orders);
+            await().until(() -> reason("localhost").contains("not one of the load balancers"));
+
+            network.join("b", new Peers());
+            network.leave("b");
+            now = now.plusSeconds(3_600);
+            tick(orders);
+
+            authority.awaitCalls(1);
+        }
+    }
+
+    @Test
+    void ourOwnChecksDoNotPreventTheRenewalOfACertificateNearItsEnd() throws Exception {
+        try (SilentAuthority authority = new SilentAuthority()) {
+            checks = true;
+            CertificateOrders orders = orders(AcmeConfig.Challenge.AUTO, authority.directory(), HOST);
+            state.add(new SampleAuthority().issue(HOST, now.minus(Duration.ofDays(70)), now.plus(Duration.ofDays(20))));
+            tick(orders);
+            await().until(() -> reason(HOST).contains("has no address in DNS"));
+
+            now = now.plus(Duration.ofDays(6));
+            tick(orders);
+
+            authority.awaitCalls(1);
+        }
+    }
+
+    private String reason(String host) throws Exception {
+        return workers.call(() -> String.valueOf(state.ledger().host(host).reason()));
+    }
+
     private void tick(CertificateOrders orders) throws Exception {
         workers.call(Executors.callable(orders::tick));
     }
@@ -90,7 +133,7 @@ class CertificateOrdersTest {
                 false,
                 anyHost -> Optional.of(new DnsHook(Path.of("/bin/true"))),
                 challenge,
-                false,
+                checks,
                 80,
                 Optional.empty(),
                 Optional.empty(),
@@ -99,9 +142,11 @@ class CertificateOrdersTest {
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
         state.wanted(new WantedCertificates(new TreeSet<>(List.of(hosts)), new TreeMap<>()));
         Peers peers = new Peers();
+        Set<InetAddress> own = Set.of(new InetSocketAddress("203.0.113.7", 0).getAddress());
         CertificateSharing sharing = new CertificateSharing(
-                state, "authority", peers, Rosters.of(peers), workers.events(), Set::of, () -> {});
-        new SimulatedNetwork().join("a", peers).watch(Runnable::run, sharing::view);
+                state, "authority", peers, Rosters.of(peers), workers.events(), () -> own, () -> {});
+        network = new SimulatedNetwork();
+        network.join("a", peers).watch(Runnable::run, sharing::view);
         CertificatePublisher publisher =
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         return new CertificateOrders(
