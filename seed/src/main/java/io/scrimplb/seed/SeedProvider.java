@@ -28,6 +28,14 @@ public interface SeedProvider {
      */
     List<Seed> seeds() throws SeedException;
 
+    /** Returns the addresses to try while the source gives none, such as those that it gave before a restart. */
+    default List<Seed> fallback() {
+        return List.of();
+    }
+
+    /** Receives the IP addresses of the seeds after each read that has found any. */
+    default void found(List<Seed> addresses) {}
+
     /** Returns the store to which load balancers publish their addresses, or empty if the source is read-only. */
     default Optional<SeedStore> store() {
         return Optional.empty();

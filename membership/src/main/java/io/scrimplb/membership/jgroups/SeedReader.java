@@ -118,6 +118,12 @@ final class SeedReader implements AutoCloseable {
 
     private void readAndScheduleNext() {
         try {
+            if (readOnce.getCount() > 0) {
+                // A source that hangs must not delay the join.
+                current = new ResolvedSeeds(
+                        false, Map.of(), resolve(provider.fallback()).addresses());
+                whenRead.run();
+            }
             read();
             readOnce.countDown();
             whenRead.run();
@@ -151,8 +157,14 @@ final class SeedReader implements AutoCloseable {
 
     private void read() {
         try {
-            List<Seed> seeds = provider.seeds();
-            current = resolve(seeds);
+            ResolvedSeeds listed = resolve(provider.seeds());
+            if (!listed.addresses().isEmpty()) {
+                provider.found(listed.addresses().stream()
+                        .map(address -> new Seed(address.getIpAddress().getHostAddress(), address.getPort(), null))
+                        .toList());
+            }
+            current = new ResolvedSeeds(
+                    true, listed.bySeed(), resolve(provider.fallback()).addresses());
             if (failing) {
                 failing = false;
                 LOG.info("the seeds at {} can be read again", provider.location());

@@ -9,6 +9,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.address.AddressException;
 import io.scrimplb.seed.address.AddressResolver;
+import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;
@@ -55,7 +56,7 @@ public record ClusterAddress(
         InetAddress advertise = config.advertiseAddress().orElse(null);
         InetAddress bind;
         if (!config.secured()) {
-            bind = configured == null || configured.isAnyLocalAddress() ? PrivateAddresses.firstPrivate() : configured;
+            bind = configured == null || configured.isAnyLocalAddress() ? privateAddress(resolver, role) : configured;
         } else {
             boolean everywhere = configured == null || configured.isAnyLocalAddress();
             if (everywhere && advertise == null) {
@@ -70,32 +71,47 @@ public record ClusterAddress(
      * Returns a function that recomputes the advertised address after a network change. Returns empty unless the
      * address is detected automatically from the network interfaces.
      */
-    public static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole) {
-        return search(whole.cluster(), whole.seedSource().resolver());
+    public static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole, Role role) {
+        return search(whole.cluster(), whole.seedSource().resolver(), role);
     }
 
     /**
-     * Returns a function that finds the address to advertise in the given cluster. See {@link #search(ScrimpConfig)}
+     * Returns a function that finds the address to advertise in the given cluster. See {@link #search(ScrimpConfig, Role)}
      * for details.
      */
-    public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver) {
+    public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver, Role role) {
         InetAddress configured = config.bindAddress().orElse(null);
         if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
             return Optional.empty();
         }
         if (!config.secured()) {
-            return Optional.of(() -> Optional.of(PrivateAddresses.firstPrivate()));
+            return Optional.of(() -> Optional.of(privateAddress(resolver, role)));
         }
-        if (!OF_INTERFACES.contains(resolver) && !resolver.startsWith("interface:")) {
+        return readsInterfaces(resolver) ? Optional.of(() -> find(resolver)) : Optional.empty();
+    }
+
+    /** Returns whether the resolver chooses among the addresses of this host's network interfaces. */
+    public static boolean readsInterfaces(String resolver) {
+        return OF_INTERFACES.contains(resolver) || resolver.startsWith("interface:");
+    }
+
+    private static Optional<InetAddress> find(String resolver) {
+        try {
+            return Optional.of(AddressResolver.parse(resolver).resolve());
+        } catch (AddressException e) {
             return Optional.empty();
         }
-        return Optional.of(() -> {
-            try {
-                return Optional.of(AddressResolver.parse(resolver).resolve());
-            } catch (AddressException e) {
-                return Optional.empty();
-            }
-        });
+    }
+
+    /**
+     * Returns the address to bind in a cluster without a secret. A load balancer takes the one that its resolver would
+     * publish, if that is a private address of this host.
+     */
+    private static InetAddress privateAddress(String resolver, Role role) {
+        boolean chooses = !resolver.equals("auto") && (readsInterfaces(resolver) || resolver.startsWith("static:"));
+        return (chooses && role == Role.LOAD_BALANCER ? find(resolver) : Optional.<InetAddress>empty())
+                .filter(address -> PrivateAddresses.isPrivate(address) && HostAddresses.has(address))
+                .orElseGet(PrivateAddresses::firstPrivate);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.cluster;
 
+import io.scrimplb.app.core.process.state.SavedState;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;
@@ -10,14 +11,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Extends the configured addresses for joining the cluster with those of previously seen load balancers.
  *
  * <p>For {@code --join localhost}, this machine's private IP address is added too. This is needed because a load
  * balancer without a cluster secret does not listen on loopback.
+ *
+ * <p>The addresses are also saved, so that a member that restarts does not depend on the source or on DNS.
  */
 public final class KnownSeeds implements SeedProvider {
+    /** The consequence of a file that cannot be written. */
+    public static final String IF_UNSAVED = "after a restart, this member cannot join while its seed source is down";
+
     private static final Set<String> LOOPBACK = Set.of("localhost", "127.0.0.1", "::1");
 
     private static final String MANUAL = "manual";
@@ -26,18 +34,44 @@ public final class KnownSeeds implements SeedProvider {
 
     private final Supplier<List<Seed>> remembered;
 
-    public KnownSeeds(SeedProvider wrapped) {
-        this(wrapped, List::of);
-    }
+    private final Optional<SavedState> file;
+    private volatile List<Seed> fallback;
 
     /**
-     * Wraps a seed provider.
+     * Wraps a seed provider. Blocks to read the file.
      *
      * @param remembered supplies the load balancers that this member has seen before; must not block
+     * @param file holds the location of the source, followed by one address on each line
      */
-    public KnownSeeds(SeedProvider wrapped, Supplier<List<Seed>> remembered) {
+    public KnownSeeds(SeedProvider wrapped, Supplier<List<Seed>> remembered, Optional<SavedState> file) {
         this.wrapped = wrapped;
         this.remembered = remembered;
+        this.file = file;
+        this.fallback = file.flatMap(saved -> saved.read(this::parse)).orElse(List.of());
+    }
+
+    /** The addresses from another source may belong to another cluster. */
+    private List<Seed> parse(String text) {
+        return text.startsWith(location() + "\n")
+                ? text.lines()
+                        .skip(1)
+                        .map(line -> Seed.parse(line, Seed.DEFAULT_PORT))
+                        .toList()
+                : List.of();
+    }
+
+    @Override
+    public List<Seed> fallback() {
+        return Stream.concat(fallback.stream(), remembered.get().stream()).toList();
+    }
+
+    @Override
+    public void found(List<Seed> addresses) {
+        if (!Set.copyOf(addresses).equals(Set.copyOf(fallback))) {
+            fallback = addresses;
+            String lines = addresses.stream().map(Seed::hostPort).collect(Collectors.joining("\n"));
+            var unused = file.map(saved -> saved.save(() -> location() + "\n" + lines));
+        }
     }
 
     @Override

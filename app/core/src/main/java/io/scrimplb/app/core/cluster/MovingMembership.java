@@ -95,7 +95,7 @@ public final class MovingMembership implements Membership {
                 events);
         Membership first = joining.at(place.bind());
         Optional<Supplier<Optional<InetAddress>>> search =
-                config.cluster().secured() ? Optional.empty() : ClusterAddress.search(config);
+                config.cluster().secured() ? Optional.empty() : ClusterAddress.search(config, Role.LOAD_BALANCER);
         return search.<Membership>map(found ->
                         new MovingMembership(first, AdvertisedAddress.ofThisHost(place.bind(), found), joining, moved))
                 .orElse(first);

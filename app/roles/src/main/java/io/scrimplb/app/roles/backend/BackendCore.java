@@ -91,7 +91,7 @@ public final class BackendCore {
         this.files = state.map(
                 path -> new SavedStates(new StateDirectory(path), SavedStates.BACKEND_DIRECTORY, Worker::named));
         this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
-        this.cluster = new BackendMembership(loaded, identity, context.metrics());
+        this.cluster = new BackendMembership(loaded, identity, context.metrics(), files);
         this.status = new BackendStatus(
                 () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
         // Grant API tokens only read access. Backends are not told about revocations, so a revoked token may still be

@@ -11,6 +11,8 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.ClusterView;
@@ -19,6 +21,8 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.seed.SeedProvider;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +36,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
     private final ClusterIdentity identity;
     private final CredentialRenewal renewal;
     private final Metrics metrics;
+    private final Optional<SavedStates> files;
     private MembershipEvents events = this;
     private volatile Optional<KnownSeeds> seeds = Optional.empty();
     private volatile Optional<Membership> membership = Optional.empty();
@@ -40,7 +45,8 @@ public final class BackendMembership implements Feature, MembershipEvents {
     /** The members of the latest cluster view. Accessed only on the cluster thread. */
     private List<Member> members = List.of();
 
-    BackendMembership(LoadedConfig loaded, ClusterIdentity identity, Metrics metrics) {
+    BackendMembership(LoadedConfig loaded, ClusterIdentity identity, Metrics metrics, Optional<SavedStates> files) {
+        this.files = files;
         this.identity = identity;
         this.renewal = CredentialRenewal.ofBackend(identity);
         this.loaded = loaded;
@@ -49,8 +55,8 @@ public final class BackendMembership implements Feature, MembershipEvents {
 
     @Override
     public void open(FeatureContext context) throws StartException {
-        seeds = Optional.of(
-                new KnownSeeds(ClusterSetup.seedProvider(loaded.config().seedSource()), identity::addresses));
+        SeedProvider source = ClusterSetup.seedProvider(loaded.config().seedSource());
+        seeds = Optional.of(new KnownSeeds(source, identity::addresses, files.flatMap(BackendMembership::seedsFile)));
         context.addProblems(identity::problems);
         context.addProblems(
                 () -> addressWatcher.flatMap(AddressWatcher::problem).stream().toList());
@@ -58,6 +64,16 @@ public final class BackendMembership implements Feature, MembershipEvents {
         context.addReadinessCheck(() -> count(Role.LOAD_BALANCER) == 0 ? List.of("no load balancer found") : List.of());
         events = context.listeners();
         ClusterMetrics.members(metrics, this::count);
+    }
+
+    /** A backend needs no state directory, and several backends may share one. */
+    private static Optional<SavedState> seedsFile(SavedStates files) {
+        try {
+            files.hold();
+            return Optional.of(files.file("seeds.txt", KnownSeeds.IF_UNSAVED));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
     }
 
     @Override
@@ -88,7 +104,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
     public void watchAddress(Consumer<InetAddress> moved) {
         // Skip the watcher if this backend always uses a tunnel. Load balancers then never connect to its address, so a
         // change does not matter.
-        addressWatcher = ClusterAddress.search(loaded.config())
+        addressWatcher = ClusterAddress.search(loaded.config(), Role.BACKEND)
                 .filter(search -> loaded.config().tunnel() != TunnelMode.ON)
                 .map(search -> AddressWatcher.start(joined(), seeds(), search, moved));
     }

@@ -100,7 +100,9 @@ public final class ClusterMembership implements Feature {
     @Override
     public void open(FeatureContext context) throws StartException {
         SeedProvider configured = ClusterSetup.seedProvider(loaded.config().seedSource());
-        seeds = identity.remembersLoadBalancers() ? new KnownSeeds(configured, this::remembered) : configured;
+        seeds = identity.remembersLoadBalancers() || configured.isRemote()
+                ? new KnownSeeds(configured, this::remembered, Optional.empty())
+                : configured;
         context.addProblems(identity::problems);
         context.addProblems(this::problems);
         roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());

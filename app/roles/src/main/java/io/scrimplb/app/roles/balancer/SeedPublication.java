@@ -8,6 +8,7 @@ import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Role;
 import io.scrimplb.seed.PushSchedule;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
@@ -120,9 +121,15 @@ public final class SeedPublication implements AutoCloseable {
         if (named.isPresent()) {
             return () -> seed(named.get(), port);
         }
-        if (resolver.equals(AUTO)) {
+        // On a single address, the resolver might choose an interface on which we do not listen.
+        boolean listensEverywhere = config.cluster().secured()
+                && config.cluster()
+                        .bindAddress()
+                        .map(InetAddress::isAnyLocalAddress)
+                        .orElse(true);
+        if (resolver.equals(AUTO) || (ClusterAddress.readsInterfaces(resolver) && !listensEverywhere)) {
             return config.cluster().secured() && HostAddresses.has(first.getAddress())
-                    ? ClusterAddress.search(config)
+                    ? ClusterAddress.search(config, Role.LOAD_BALANCER)
                             .map(search -> following(first.getAddress(), port, search))
                             .orElse(() -> seed(first.getAddress(), port))
                     // Publish the address that we already use for cluster traffic. Without a cluster secret, we listen

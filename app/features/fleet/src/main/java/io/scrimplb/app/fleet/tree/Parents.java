@@ -79,6 +79,7 @@ public final class Parents implements Feature {
     private final Registry registry;
     private final Supplier<CertificateSpec> fallback;
     private final SavedState file;
+    private final Optional<SavedState> seedsFile;
     private final Supplier<Membership> own;
     private final InetAddress listenAddress;
     private final ParentProblems problems = new ParentProblems();
@@ -158,6 +159,7 @@ public final class Parents implements Feature {
         this.proxy = proxy;
         this.registry = registry;
         this.fallback = fallback;
+        this.seedsFile = Optional.of(files.file("parent-seeds.txt", KnownSeeds.IF_UNSAVED));
         this.file = files.file("parents.txt", "after a restart, the ports that the parents connect to may change");
         this.state = state;
         this.own = own;
@@ -192,7 +194,7 @@ public final class Parents implements Feature {
             addresses = new ParentAddresses(before.parents());
             admit(before.parents());
         }
-        KnownSeeds provider = new KnownSeeds(ClusterSetup.seedProvider(config.seedSource()));
+        KnownSeeds provider = new KnownSeeds(ClusterSetup.seedProvider(config.seedSource()), List::of, seedsFile);
         ClusterAddress place =
                 ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
         ClusterIdentity identity = ClusterIdentity.of(config.cluster(), Role.BACKEND, Optional.of(state));
@@ -204,7 +206,7 @@ public final class Parents implements Feature {
             tunnels = joined.tunnels().map(port -> new OutboundTunnels(port, proxy::fromParent, Optional::empty));
             connectTunnels();
         }
-        ClusterAddress.search(config.cluster(), config.seedSource().resolver())
+        ClusterAddress.search(config.cluster(), config.seedSource().resolver(), Role.BACKEND)
                 .filter(search -> !onlyTunnels)
                 .ifPresent(search -> addressWatcher = AddressWatcher.start(joined, provider, search, this::moved));
         worker.every(
