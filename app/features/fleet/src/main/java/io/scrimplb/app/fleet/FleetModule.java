@@ -144,6 +144,7 @@ public final class FleetModule implements FeatureModule {
                         balancer.peers(),
                         balancer.roster(),
                         dns::canServe,
+                        () -> balancer.routing().registry().hasLostApplication(),
                         dns::addressesChanged,
                         balancer.proxy().traffic(),
                         balancer.state().path());

@@ -92,6 +92,10 @@ final class KnownMember {
         return other.equals(facts);
     }
 
+    boolean hasSecret() {
+        return facts != null && facts.claims().unlimited();
+    }
+
     boolean hasProvenAddress() {
         return facts != null && facts.address().isPresent();
     }

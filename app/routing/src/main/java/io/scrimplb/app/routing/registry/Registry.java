@@ -238,6 +238,11 @@ public final class Registry {
             if (inUse != null && known.isMissing(monotonicClock.instant())) {
                 RegistryProblem code = inUse ? RegistryProblem.BACKEND_MISSING : RegistryProblem.BACKEND_UNREACHABLE;
                 problems.add(code.about(KnownMember.nameOf(known.member())));
+            } else if (known.isMissing(monotonicClock.instant())
+                    && known.hasSecret()
+                    && members.present().noneMatch(known::isLike)) {
+                // An invited backend is reported with its credential, and one with a token is expected to come and go.
+                problems.add(RegistryProblem.BACKEND_LEFT.about(KnownMember.nameOf(known.member())));
             }
         }
         List<LeaseStatus> leased = leases.values().stream()

@@ -9,6 +9,8 @@ import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -79,5 +81,17 @@ public record RegistryStatus(
                         applications.stream()
                                 .map(application -> RoutingProblem.CLOSED_WITH_BALANCER.about(application.name())))
                 .toList();
+    }
+
+    /** Returns whether an application depends only on members that have left or do not respond, and are out of reach. */
+    public boolean hasLostApplication() {
+        Set<String> suspected = members.stream()
+                .filter(member -> member.condition() == MemberStatus.Condition.SUSPECTED)
+                .map(MemberStatus::handle)
+                .collect(Collectors.toSet());
+        return applications.stream()
+                .anyMatch(application -> application.endpoints().isEmpty()
+                        ? application.forgottenAt() != null
+                        : application.endpoints().stream().allMatch(endpoint -> suspected.contains(endpoint.member())));
     }
 }

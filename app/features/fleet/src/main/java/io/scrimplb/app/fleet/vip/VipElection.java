@@ -99,6 +99,9 @@ final class VipElection {
         RELEASE
     }
 
+    /** The time that peers get to notice that a backend has failed for them too. Moving the address would not help then. */
+    private static final long CUT_OFF_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private record Received(Member from, VipAdvertisement advertisement, long nanos) {}
 
     private final String address;
@@ -112,6 +115,8 @@ final class VipElection {
 
     private final Queue<Long> reminders = new ArrayDeque<>();
     private boolean fit;
+    private boolean cutOff;
+    private long cutOffSince;
     private boolean holds;
     private int claims;
     private Use use = Use.NONE;
@@ -232,6 +237,21 @@ final class VipElection {
         return probing;
     }
 
+    /**
+     * Sets whether this member cannot reach the backends of some application. It still serves the rest, so it gives way
+     * only to a peer that reaches them all.
+     */
+    void setCutOff(boolean lost, long now) {
+        cutOffSince = cutOff ? cutOffSince : now;
+        cutOff = lost;
+    }
+
+    private boolean givesWay(long now) {
+        return cutOff
+                && now - cutOffSince >= CUT_OFF_NANOS
+                && others.values().stream().map(Received::advertisement).anyMatch(peer -> peer.fit() && !peer.cutOff());
+    }
+
     void probed(boolean answered) {
         silentProbes = answered ? 0 : silentProbes + 1;
         offered &= !answered;
@@ -245,7 +265,7 @@ final class VipElection {
     Step tick(String self, boolean canServe, boolean draining, long now) {
         long pause = now - tickedNanos;
         tickedNanos = now;
-        fit = canServe;
+        fit = canServe && !givesWay(now);
         measureUse(pause);
         if (pause > SILENCE_NANOS / 2) {
             // This process was paused and may have missed messages from its peers. Listen for a while before trying to
@@ -393,6 +413,6 @@ final class VipElection {
     }
 
     VipAdvertisement advertisement(boolean replaced, boolean taking) {
-        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking, claims);
+        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking, claims, cutOff);
     }
 }

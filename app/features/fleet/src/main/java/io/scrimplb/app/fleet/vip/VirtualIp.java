@@ -73,6 +73,7 @@ public final class VirtualIp implements Feature {
     private final Peers peers;
     private final Topic<VipAdvertisement> topic;
     private final BooleanSupplier ready;
+    private final BooleanSupplier cutOff;
     private final Runnable added;
     private final HandoverFile handoverFile;
     private final @Nullable KernelAddresses kernel;
@@ -106,6 +107,7 @@ public final class VirtualIp implements Feature {
 
     /**
      * @param ready whether this load balancer can serve traffic
+     * @param cutOff whether this load balancer cannot reach the backends of some application
      * @param added called between adding the virtual IP to the interface and announcing it
      * @param traffic the client traffic counters, which help pick a winner when two hosts hold the virtual IP
      * @param state the directory in which to save state for the next process
@@ -115,6 +117,7 @@ public final class VirtualIp implements Feature {
             Peers peers,
             Roster roster,
             BooleanSupplier ready,
+            BooleanSupplier cutOff,
             Runnable added,
             TrafficCounters traffic,
             Path state) {
@@ -123,6 +126,7 @@ public final class VirtualIp implements Feature {
         this.peers = peers;
         this.topic = peers.topic("virtual-ip", VipAdvertisement.CODEC);
         this.ready = ready;
+        this.cutOff = cutOff;
         this.added = added;
         this.handoverFile = new HandoverFile(state.resolve("virtual-ip"));
         this.kernel = config.device()
@@ -212,6 +216,7 @@ public final class VirtualIp implements Feature {
         if (retry) {
             backingOff = false;
         }
+        election.setCutOff(cutOff.getAsBoolean(), now);
         VipElection.Step step =
                 election.tick(view.map(known -> known.self().id()).orElse(""), link && isFit(now), leaving, now);
         try {

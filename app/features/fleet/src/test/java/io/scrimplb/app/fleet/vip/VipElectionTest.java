@@ -441,8 +441,8 @@ class VipElectionTest {
         Balancer receiver = new Balancer("a", 100);
 
         new Balancer("b", 100)
-                .topic.broadcast(
-                        new VipAdvertisement("192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false, 1));
+                .topic.broadcast(new VipAdvertisement(
+                        "192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false, 1, false));
 
         assertThat(receiver.election.knows("b")).isFalse();
     }
