@@ -161,7 +161,9 @@ final class UpstreamCompiler {
                             spec.state(),
                             spec.name().equals(EndpointSpec.STOPPED),
                             wanted.split().waits(spec.version()),
-                            child == null || child.ready()));
+                            child == null || child.ready(),
+                            spec.unproven()));
+            state.setCapacity(spec.capacity());
             levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
             endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name(), spec.content()));
         }

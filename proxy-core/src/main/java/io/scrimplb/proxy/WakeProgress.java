@@ -42,7 +42,9 @@ public record WakeProgress(boolean starting, Map<InetSocketAddress, String> endp
                         known.child(),
                         known.check(),
                         name,
-                        known.content()))));
+                        known.content(),
+                        known.unproven(),
+                        known.capacity()))));
         return new UpstreamSpec(
                 upstream.name(),
                 upstream.policy(),

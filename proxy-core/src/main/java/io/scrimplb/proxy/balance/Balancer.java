@@ -89,8 +89,8 @@ public interface Balancer {
         return false;
     }
 
-    /** Returns whether a failover to a standby version is waiting for other proxies to confirm the outage. */
-    default boolean awaitsConfirmation(long nowNanos) {
+    /** Returns whether the active versions are down, and a standby version will take over unless they return. */
+    default boolean awaitsTakeover(long nowNanos) {
         return false;
     }
 

@@ -3,7 +3,6 @@ package io.scrimplb.proxy.balance;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.Hold;
-import io.scrimplb.proxy.health.Liveness;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.SplitSpec;
@@ -40,23 +39,14 @@ final class SplitBalancer implements Balancer {
      * A group of endpoints that receives a fixed percentage of clients. A group covers one or more application
      * versions.
      */
-    private record Group(List<Endpoint> endpoints, Balancer balancer, int percent) {
+    private record Group(List<Endpoint> endpoints, Balancer balancer, int percent, boolean incompatible) {
         Group copy() {
-            return new Group(endpoints, balancer.copy(), percent);
+            return new Group(endpoints, balancer.copy(), percent, incompatible);
         }
 
         boolean hasStopped(long nowNanos) {
             for (int i = 0; i < endpoints.size(); i++) {
                 if (!endpoints.get(i).state().health().liveness(nowNanos).isDown()) {
-                    return false;
-                }
-            }
-            return true;
-        }
-
-        boolean isKnownToHaveStopped(long nowNanos) {
-            for (int i = 0; i < endpoints.size(); i++) {
-                if (endpoints.get(i).state().health().liveness(nowNanos) != Liveness.STOPPED) {
                     return false;
                 }
             }
@@ -97,7 +87,7 @@ final class SplitBalancer implements Balancer {
 
     private final HashKey key;
     private final Optional<HashKey> pin;
-    private final boolean servesElsewhere;
+    private final boolean expectsTakeover;
 
     /** Whether clients are split between two or more groups of versions. */
     private final boolean divides;
@@ -133,7 +123,7 @@ final class SplitBalancer implements Balancer {
             }
             boolean first = inService.isEmpty() && !group.waits();
             Balancer balancer = Balancer.compile(policy, own, first ? cursor : new AtomicInteger(), tokens);
-            (group.waits() ? kept : inService).add(new Group(own, balancer, group.percent()));
+            (group.waits() ? kept : inService).add(new Group(own, balancer, group.percent(), group.incompatible()));
             if (!first && !group.waits()) {
                 names.append(new TreeSet<>(group.versions()));
             }
@@ -142,7 +132,7 @@ final class SplitBalancer implements Balancer {
         this.waiting = kept.toArray(new Group[0]);
         this.key = split.key();
         this.pin = split.pin();
-        this.servesElsewhere = split.servesElsewhere();
+        this.expectsTakeover = split.expectsTakeover();
         this.divides = inService.stream().skip(1).anyMatch(group -> group.percent() > 0);
         this.salt = StableHash.text(names.toString());
         this.reader = Balancer.compile(policy, endpoints.subList(0, 1), new AtomicInteger(), tokens);
@@ -161,7 +151,7 @@ final class SplitBalancer implements Balancer {
         other.pinned.forEach((version, balancer) -> pinned.put(version, balancer.copy()));
         key = other.key;
         pin = other.pin;
-        servesElsewhere = other.servesElsewhere;
+        expectsTakeover = other.expectsTakeover;
         divides = other.divides;
         salt = other.salt;
         reader = other.reader;
@@ -304,16 +294,16 @@ final class SplitBalancer implements Balancer {
 
     /**
      * Returns the group of standby versions to fail over to, or null if there should be no failover. Once all active
-     * versions have stopped, the first standby group that is still running takes over.
+     * versions have stopped, the first compatible standby group that is still running takes over.
      */
     private @Nullable Group standIn(long nowNanos) {
         for (Group group : serving) {
-            if (servesElsewhere ? !group.isKnownToHaveStopped(nowNanos) : !group.hasStopped(nowNanos)) {
+            if (!group.hasStopped(nowNanos)) {
                 return null;
             }
         }
         for (Group group : waiting) {
-            if (!group.hasStopped(nowNanos)) {
+            if (!group.incompatible() && !group.hasStopped(nowNanos)) {
                 return group;
             }
         }
@@ -325,7 +315,7 @@ final class SplitBalancer implements Balancer {
             }
         }
         for (Group group : waiting) {
-            if (group.accepts()) {
+            if (!group.incompatible() && group.accepts()) {
                 return group;
             }
         }
@@ -349,12 +339,14 @@ final class SplitBalancer implements Balancer {
     @Override
     public boolean hasSuccessor(Pick pick) {
         boolean bound = pick.isVersionChosen() || pinned.containsKey(pick.version());
-        return !bound && Arrays.stream(waiting).anyMatch(Group::accepts);
+        return !bound
+                && Arrays.stream(waiting)
+                        .anyMatch(group -> group.accepts() && (expectsTakeover || !group.incompatible()));
     }
 
     @Override
-    public boolean awaitsConfirmation(long nowNanos) {
-        return servesElsewhere
+    public boolean awaitsTakeover(long nowNanos) {
+        return expectsTakeover
                 && Arrays.stream(serving).allMatch(group -> group.hasStopped(nowNanos))
                 && Arrays.stream(waiting).anyMatch(Group::accepts)
                 && standIn(nowNanos) == null;

@@ -2,9 +2,11 @@ package io.scrimplb.proxy.endpoint;
 
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.LocalEndpoint;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -106,6 +108,15 @@ public final class EndpointState {
             counted.reported();
         }
         load = reported;
+    }
+
+    /** Sets the size of a server that reports no load. Its load is then estimated from its requests alone. */
+    public void setCapacity(Optional<Capacity> capacity) {
+        EndpointLoad known = load;
+        if (known == null || known.reportedNanos() == EndpointLoad.DECLARED) {
+            load = capacity.map(size -> new EndpointLoad(0, size.cores(), 0, size.memoryBytes(), EndpointLoad.DECLARED))
+                    .orElse(null);
+        }
     }
 
     /**

@@ -43,7 +43,7 @@ public final class ExpectedUse {
      * @param reported the utilization in the latest report
      * @param cores the machine's number of cores
      */
-    public double cpu(double reported, int cores) {
+    public double cpu(double reported, double cores) {
         long now = microCores.get();
         return Math.max(reported + (now - reportedMicroCores) / MICROS / cores, now / MICROS / cores);
     }

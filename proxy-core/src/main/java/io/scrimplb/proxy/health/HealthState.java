@@ -25,10 +25,17 @@ public final class HealthState {
      * @param waiting whether the endpoint's version is on standby while another version serves; this does not count as
      *     a health problem
      * @param ready false for a child load balancer that has no running endpoint
+     * @param unproven whether the endpoint has not passed a check that somebody else runs
      */
     public record Configured(
-            boolean suspected, boolean leaving, AdminState admin, boolean stopped, boolean waiting, boolean ready) {
-        static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true);
+            boolean suspected,
+            boolean leaving,
+            AdminState admin,
+            boolean stopped,
+            boolean waiting,
+            boolean ready,
+            boolean unproven) {
+        static final Configured DEFAULT = new Configured(false, false, AdminState.ENABLED, false, false, true, false);
     }
 
     /**
@@ -100,7 +107,7 @@ public final class HealthState {
             case HELD -> hold == Hold.PAUSED;
             case SLEEPING -> hold == Hold.SLEEPING || hold == Hold.START_FAILED;
             case UNHEALTHY -> !isReady() || failedCheck().isPresent();
-            case UNCHECKED -> check.dueNanos() != null && !isHeld();
+            case UNCHECKED -> (check.dueNanos() != null || configured.unproven()) && !isHeld();
             case WAITING -> configured.waiting();
             // This class never sets EJECTED. EjectionState tracks whether failed requests have taken an endpoint out of
             // use.
@@ -193,7 +200,7 @@ public final class HealthState {
         if (isHeld() ? !isReady() : failing || dead) {
             return isReady() ? Liveness.DOWN : Liveness.STOPPED;
         }
-        return has(EndpointFact.LEAVING) ? Liveness.LEAVING : Liveness.RUNNING;
+        return has(EndpointFact.LEAVING) || configured.unproven() ? Liveness.LEAVING : Liveness.RUNNING;
     }
 
     /**

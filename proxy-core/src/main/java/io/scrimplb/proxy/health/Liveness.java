@@ -15,7 +15,8 @@ public enum Liveness {
     RUNNING,
     /**
      * The Scrimp backend process that announced the endpoint is leaving the cluster, so sticky sessions move elsewhere.
-     * The application does not count as down, because it may keep running while that process restarts.
+     * The application does not count as down, because it may keep running while that process restarts. A
+     * container that has not passed its own health check is treated alike.
      */
     LEAVING,
     /** The application seems to be down, although a network fault could also be the cause. */

@@ -20,6 +20,8 @@ import java.util.Optional;
  * @param check a health check that overrides the upstream's check
  * @param name distinguishes endpoints on the same member; may be empty
  * @param content present if the endpoint serves a directory or Unix socket
+ * @param unproven whether the endpoint has not passed a check that somebody else runs. If so, it is a last resort
+ * @param capacity the size of the server, if no member reports its load
  */
 public record EndpointSpec(
         String member,
@@ -32,7 +34,9 @@ public record EndpointSpec(
         Optional<ChildSpec> child,
         Optional<HealthCheckSpec> check,
         String name,
-        Optional<LocalContent> content) {
+        Optional<LocalContent> content,
+        boolean unproven,
+        Optional<Capacity> capacity) {
     /**
      * The value of {@code member} for an endpoint that no cluster member has announced, because it is defined in the
      * load balancer's own configuration.
@@ -71,7 +75,20 @@ public record EndpointSpec(
             String version,
             Optional<ChildSpec> child,
             Optional<HealthCheckSpec> check) {
-        this(member, address, weight, suspected, leaving, state, version, child, check, "", Optional.empty());
+        this(
+                member,
+                address,
+                weight,
+                suspected,
+                leaving,
+                state,
+                version,
+                child,
+                check,
+                "",
+                Optional.empty(),
+                false,
+                Optional.empty());
     }
 
     /** Creates an ordinary endpoint, one that is not a child load balancer. */
@@ -104,7 +121,9 @@ public record EndpointSpec(
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                content);
+                content,
+                false,
+                Optional.empty());
     }
 
     /** Creates an enabled endpoint whose member is not leaving. */

@@ -12,10 +12,10 @@ import java.util.Set;
  * @param key how to recognize a client, so that it stays in one group. Requests without the key are recognized by IP
  *     address
  * @param pin an optional header or cookie for requesting a specific version, even a standby version
- * @param servesElsewhere whether other proxies may still reach the active versions. If so, this proxy does not fail
- *     over on its own. Requests wait until the outage is confirmed or a new spec arrives
+ * @param expectsTakeover whether a new spec will activate a standby version if the active versions stay down. If so,
+ *     requests are held meanwhile
  */
-public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, boolean servesElsewhere) {
+public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, boolean expectsTakeover) {
     /** No split, so all endpoints serve regardless of their version. */
     public static final SplitSpec NONE = new SplitSpec(List.of(), HashKey.CLIENT, Optional.empty());
 
@@ -23,7 +23,7 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
         groups = List.copyOf(groups);
     }
 
-    /** Creates a split for a standalone proxy, with {@code servesElsewhere} set to false. */
+    /** Creates a split for a standalone proxy, with {@code expectsTakeover} set to false. */
     public SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin) {
         this(groups, key, pin, false);
     }
@@ -35,10 +35,16 @@ public record SplitSpec(List<Group> groups, HashKey key, Optional<HashKey> pin, 
      * @param percent the share of clients, from 0 to 100. Any unassigned share goes to the first group. A group with 0%
      *     still serves as a fallback
      * @param waits true for a standby group, used only when no earlier group can serve
+     * @param incompatible true for a standby group that must not stand in even then. It gets only the requests for
+     *     which a parent load balancer has chosen its version
      */
-    public record Group(Set<String> versions, int percent, boolean waits) {
+    public record Group(Set<String> versions, int percent, boolean waits, boolean incompatible) {
         public Group {
             versions = Set.copyOf(versions);
+        }
+
+        public Group(Set<String> versions, int percent, boolean waits) {
+            this(versions, percent, waits, false);
         }
     }
 

@@ -197,7 +197,7 @@ public final class Attempt {
         boolean restarting = upstream != null
                 && upstream.endpoints().isEmpty()
                 && upstream.queue().expectsRestart(loop.now());
-        if (held || restarting) {
+        if (held || restarting || (upstream != null && upstream.balancer().awaitsTakeover(loop.now()))) {
             wait.held();
         }
         return held;

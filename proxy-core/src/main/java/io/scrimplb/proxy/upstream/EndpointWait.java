@@ -41,7 +41,7 @@ final class EndpointWait {
         client = address;
     }
 
-    /** Extends the request's queue timeout, because its endpoint is paused, asleep or behind a restarting tunnel. */
+    /** Extends the request's queue timeout, because its endpoint is paused, asleep, restarting or being replaced. */
     void held() {
         held = true;
     }
@@ -60,9 +60,7 @@ final class EndpointWait {
             sinceNanos = loop.now();
         }
         long sender = client == null ? 0 : ClientAddresses.network(client);
-        // Allow a longer queue for waits that should end soon: a pause, a wake-up or a pending failover.
-        boolean soon = held || among.balancer().awaitsConfirmation(loop.now());
-        int places = Math.max(among.limits().maxWaiting(), soon ? QueueSpec.MAX_HELD : 0);
+        int places = Math.max(among.limits().maxWaiting(), held ? QueueSpec.MAX_HELD : 0);
         RequestQueue.Waiter taken = among.queue().enter(loop, wakeUp, sender, place, places);
         place = taken == null ? place : taken;
         return taken != null;

@@ -123,17 +123,16 @@ class SplitBalancerTest {
     }
 
     @Test
-    void onlyAReportLetsAWaitingVersionInWhileTheOldOneMayAnswerAnotherProxy() {
+    void anIncompatibleVersionNeverStandsIn() {
         Balancer gate = balancer(0, true, true);
-        health(old).ejection().ended(Outcome.CONNECT_TIMEOUT, 0);
+        assertThat(gate.awaitsTakeover(0)).isFalse();
+
+        health(old).ejection().ended(Outcome.REFUSED, 0);
+        health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
+
         pick.at(60 * SECOND);
         assertThat(gate.pick(pick)).isNotSameAs(next);
-
-        health(old).ejection().ended(Outcome.REFUSED, 60 * SECOND);
-        assertThat(gate.pick(pick)).isNotSameAs(next);
-
-        health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
-        assertThat(gate.pick(pick)).isSameAs(next);
+        assertThat(gate.awaitsTakeover(60 * SECOND)).isTrue();
     }
 
     @Test
@@ -193,13 +192,13 @@ class SplitBalancerTest {
         return balancer(percent, waits, false);
     }
 
-    private Balancer balancer(int percent, boolean waits, boolean servesElsewhere) {
-        health(next).configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, waits, true));
+    private Balancer balancer(int percent, boolean waits, boolean incompatible) {
+        health(next).configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, waits, true, false));
         SplitSpec split = new SplitSpec(
-                List.of(new Group(Set.of("old"), 100, false), new Group(Set.of("new"), percent, waits)),
+                List.of(new Group(Set.of("old"), 100, false), new Group(Set.of("new"), percent, waits, incompatible)),
                 HashKey.CLIENT,
                 PIN,
-                servesElsewhere);
+                incompatible);
         return Balancer.compile(policy, split, List.of(old, next), new AtomicInteger(), EndpointTokens.OPEN);
     }
 

@@ -302,6 +302,8 @@ class HoldTest {
                 Optional.empty(),
                 Optional.empty(),
                 EndpointSpec.STOPPED,
+                Optional.empty(),
+                false,
                 Optional.empty());
 
         proxy.start(SpecBuilder.web().upstream("app", BalancePolicy.ROUND_ROBIN, stopped));

@@ -531,7 +531,9 @@ class ProtectedPathsTest {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("site", substitutes, Optional.empty(), false)));
+                Optional.of(new LocalContent("site", substitutes, Optional.empty(), false)),
+                false,
+                Optional.empty());
     }
 
     private static SpecBuilder site(FilterSpec protection, EndpointSpec... endpoints) {

@@ -354,7 +354,9 @@ class TreeProtectionTest {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                content);
+                content,
+                false,
+                Optional.empty());
     }
 
     private static EndpointSpec endpointAsChild(InetSocketAddress address, Optional<Rewrites> announced) {
@@ -369,6 +371,8 @@ class TreeProtectionTest {
                 Optional.of(new ChildSpec(1, 1, true)),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("app", List.of(), announced, false)));
+                Optional.of(new LocalContent("app", List.of(), announced, false)),
+                false,
+                Optional.empty());
     }
 }

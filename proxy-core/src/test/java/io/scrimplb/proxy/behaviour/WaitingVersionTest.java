@@ -70,7 +70,7 @@ class WaitingVersionTest {
     }
 
     @Test
-    void aDroppedRequestWaitsUntilTheOtherProxiesHaveConfirmedTheStop() throws IOException {
+    void aDroppedRequestWaitsUntilAnotherVersionMayServe() throws IOException {
         HttpEndpoint old = stoppingAtFirstRequest();
         proxy.start(spec(endpoint(old, "old"), true));
 
@@ -148,7 +148,7 @@ class WaitingVersionTest {
     }
 
     @Test
-    void allRequestsWaitUntilTheOtherProxiesHaveConfirmedARefusal() throws IOException {
+    void allRequestsWaitAfterARefusalUntilAnotherVersionMayServe() throws IOException {
         HttpEndpoint old = proxy.with(HttpEndpoint.named("old"));
         proxy.start(spec(endpoint(old, "old"), true));
         old.stopAccepting();
@@ -216,12 +216,14 @@ class WaitingVersionTest {
         proxy.start(spec(old, false));
     }
 
-    private SpecBuilder spec(EndpointSpec old, boolean servesElsewhere) {
+    private SpecBuilder spec(EndpointSpec old, boolean incompatible) {
         SplitSpec split = new SplitSpec(
-                List.of(new SplitSpec.Group(Set.of("old"), 100, false), new SplitSpec.Group(Set.of("new"), 0, true)),
+                List.of(
+                        new SplitSpec.Group(Set.of("old"), 100, false),
+                        new SplitSpec.Group(Set.of("new"), 0, true, incompatible)),
                 HashKey.CLIENT,
                 Optional.empty(),
-                servesElsewhere);
+                incompatible);
         UpstreamSpec upstream = new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(old, endpoint(next, "new")));
         return routed(upstream.with(split));
     }

@@ -231,7 +231,7 @@ final class UpstreamPreviewTest {
         endpoint.state().health().report(new HealthState.Reported(false, true, false, Hold.NONE));
         endpoint.state()
                 .health()
-                .configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true));
+                .configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true, false));
         endpoint.state().health().ejection().eject(EjectionReason.ERRORS, System.nanoTime());
         endpoint.state().attemptBegun();
         Upstream upstream = upstream(BalancePolicy.P2C, new QueueSpec(1, 10, Duration.ofSeconds(1)), endpoint);

@@ -20,7 +20,7 @@ final class EndpointFactsTest {
 
         health.requireCheck();
         health.report(new HealthState.Reported(false, true, false, Hold.NONE));
-        health.configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true));
+        health.configure(new HealthState.Configured(true, true, AdminState.DISABLED, false, false, true, false));
         health.ejection().ended(Outcome.REFUSED, 1);
 
         assertThat(health.fit()).isFalse();
@@ -104,11 +104,11 @@ final class EndpointFactsTest {
     void anEndpointThatWaitsIsFitToStepIn() {
         EndpointHealth waiting = new EndpointHealth();
 
-        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, true, true));
+        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, true, true, false));
         assertThat(waiting.facts()).containsOnlyKeys(EndpointFact.WAITING);
         assertThat(waiting.fit()).isTrue();
 
-        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, false, true));
+        waiting.configure(new HealthState.Configured(false, false, AdminState.ENABLED, false, false, true, false));
         assertThat(waiting.facts()).isEmpty();
     }
 

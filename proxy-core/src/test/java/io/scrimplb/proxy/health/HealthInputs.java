@@ -8,10 +8,10 @@ public final class HealthInputs {
     private HealthInputs() {}
 
     public static Configured member(boolean suspected, boolean leaving) {
-        return new Configured(suspected, leaving, AdminState.ENABLED, false, false, true);
+        return new Configured(suspected, leaving, AdminState.ENABLED, false, false, true, false);
     }
 
     public static Configured administered(AdminState admin) {
-        return new Configured(false, false, admin, false, false, true);
+        return new Configured(false, false, admin, false, false, true, false);
     }
 }

@@ -15,16 +15,20 @@ import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Patience;
+import io.scrimplb.testing.RefusingAddress;
 import io.scrimplb.testing.TestSize;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -237,6 +241,109 @@ class RolloutIT {
         awaitVersions(balancer.admin(), "catalog", "1.0.3 serving, 1.0.1 replaced");
     }
 
+    @Test
+    void aShortCrashLetsNoIncompatibleVersionInAndATakeoverIsFinal() throws Exception {
+        Site site = new Site(rig, directory);
+        Embedded a = balancer(site, "a", "5s");
+        InetSocketAddress address = new InetSocketAddress("127.0.0.1", RefusingAddress.portForLater());
+        TestEndpoint old = rig.closing(TestEndpoint.at(address, (request, in, out) -> TestEndpoint.reply(out, "1")));
+        TestEndpoint next = rig.closing(TestEndpoint.named("2"));
+        backend(site, "2.4.1", old);
+        awaitVersions(a.admin(), "catalog", "2.4.1 serving");
+        backend(site, "2.6.0", next);
+        awaitVersions(a.admin(), "catalog", "2.4.1 serving, 2.6.0 waiting");
+        Load load = rig.closing(new Load(a.port(), "catalog.test", STORY_RATE));
+        Waiting.until("the old version serves", () -> load.answered() > 20);
+
+        old.close();
+        Waiting.until("requests are held", () -> next.requests() > 0 || waiting(a) > 0);
+        TestEndpoint again = rig.closing(TestEndpoint.at(address, (request, in, out) -> TestEndpoint.reply(out, "1")));
+        Waiting.until("the old version serves again", () -> again.requests() > 20);
+        assertThat(next.requests()).as("requests to the waiting version").isZero();
+
+        again.close();
+        Waiting.until("the new version takes over", () -> next.requests() > 20);
+        rig.closing(TestEndpoint.at(address, (request, in, out) -> TestEndpoint.reply(out, "1")));
+        awaitVersions(a.admin(), "catalog", "2.6.0 serving, 2.4.1 replaced");
+        load.close();
+        assertThat(load.failures()).isEmpty();
+        assertThat(answers(a, BATCH, "")).matches("2+");
+    }
+
+    @Test
+    void aTakeoverAfterADrainOutlastsTheDrain() throws Exception {
+        Site site = new Site(rig, directory);
+        Embedded a = balancer(site, "a");
+        Embedded b = balancer(site, "b");
+        int admin = Ports.any();
+        TestEndpoint old = rig.closing(TestEndpoint.named("1"));
+        Path file = site.backendFile(config -> config.put("admin-address", "127.0.0.1:" + admin));
+        rig.scrimp("backend", "-c", file.toString(), "--app", "catalog-2.4.1=" + old.port() + ",catalog.test")
+                .start();
+        awaitVersions(a.admin(), "catalog", "2.4.1 serving");
+        backend(site, "2.6.0", rig.closing(TestEndpoint.named("2")));
+        awaitVersions(a.admin(), "catalog", "2.4.1 serving, 2.6.0 waiting");
+
+        assertThat(rig.scrimp("drain", "-c", file.toString(), "catalog").start().awaitExit())
+                .isZero();
+        long drained = System.nanoTime();
+        assertThat(answers(a, BATCH, "")).matches("2+");
+        assertThat(Figures.since(drained)).isLessThan(Duration.ofMillis(Patience.onQuietMachine(3_000)));
+        assertThat(rig.scrimp("drain", "-c", file.toString(), "catalog", "--undo")
+                        .start()
+                        .awaitExit())
+                .isZero();
+
+        for (Embedded balancer : List.of(a, b)) {
+            awaitVersions(balancer.admin(), "catalog", "2.6.0 serving, 2.4.1 replaced");
+            assertThat(answers(balancer, BATCH, "")).matches("2+");
+        }
+    }
+
+    @Test
+    void aVersionWithOtherRoutesTakesOverToo() throws Exception {
+        Embedded a = balancer(new Site(rig, directory), "a");
+        String body = "{\"port\": %d, \"domains\": \"%s\"}";
+        TestEndpoint old = rig.closing(TestEndpoint.named("1"));
+        int next = rig.closing(TestEndpoint.named("2")).port();
+        send("PUT", a.admin(), "announcements/catalog-1.0.0?lease=10m", body.formatted(old.port(), "old.test"));
+        send("PUT", a.admin(), "announcements/catalog-2.0.0?lease=10m", body.formatted(next, "catalog.test"));
+        awaitVersions(a.admin(), "catalog", "1.0.0 serving, 2.0.0 waiting");
+
+        old.close();
+
+        Waiting.routed(a.port(), "catalog.test", "2");
+    }
+
+    @Test
+    void everyLoadBalancerSendsJobsToTheLeasedServerWhoseShapeFits() throws Exception {
+        Site site = new Site(rig, directory);
+        Embedded a = balancer(site, "a");
+        Embedded b = balancer(site, "b");
+        String body = """
+                {"port": %d, "cpu": %d, "memory": "%s", "balance": {"policy": "drf", "costs": [
+                  {"header": "X-Render", "cpu": 1, "memory": "1m"}, {"header": "X-Report", "cpu": 0.01, "memory": "1g"}]}}
+                """;
+        int cores = rig.closing(TestEndpoint.named("1")).port();
+        int memory = rig.closing(TestEndpoint.named("2")).port();
+
+        send("PUT", a.admin(), "announcements/jobs?lease=10m", body.formatted(cores, 8, "2g"));
+        send("PUT", a.admin(), "announcements/jobs?lease=10m", body.formatted(memory, 2, "8g"));
+
+        for (Embedded balancer : List.of(a, b)) {
+            Waiting.until(
+                    "CPU", () -> answers(balancer, BATCH, "X-Render: 1\r\n").matches("1+"));
+            Waiting.until(
+                    "memory", () -> answers(balancer, BATCH, "X-Report: 1\r\n").matches("2+"));
+        }
+    }
+
+    private int waiting(Embedded balancer) throws Exception {
+        return JSON.readTree(send("GET", balancer.admin(), "applications/catalog", ""))
+                .path("waiting")
+                .asInt();
+    }
+
     private record Machine(Scrimp backend, TestEndpoint catalog, TestEndpoint orders) {
         void stop() throws Exception {
             backend.term();
@@ -265,10 +372,14 @@ class RolloutIT {
     private record Embedded(LoadBalancer balancer, int port, int admin) {}
 
     private Embedded balancer(Site site, String name) throws Exception {
+        return balancer(site, name, "1m");
+    }
+
+    private Embedded balancer(Site site, String name, String queueTimeout) throws Exception {
         ObjectNode config = site.member(0);
         config.putObject("load-balancer-config")
                 .put("state-dir", directory.resolve(name).toString())
-                .put("queue-timeout", "1m")
+                .put("queue-timeout", queueTimeout)
                 .putArray("trusted-proxies")
                 .add("127.0.0.1/32");
         int port = Ports.listen();

@@ -125,6 +125,11 @@ public record Application(
         return endpoint != null && endpoint.closed();
     }
 
+    /** Returns whether this is a running container that has not passed its own {@code HEALTHCHECK}. */
+    public boolean isUnhealthy() {
+        return endpoint != null && endpoint.unhealthy();
+    }
+
     /** Returns whether the application is defined by container labels. */
     public boolean isContainer() {
         return origin.kind() == Origin.Kind.CONTAINER;

@@ -4,6 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.spec.Capacity;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     everywhere
  * @param closed whether the application is only a {@linkplain Application#closed placeholder} that blocks its routes
  * @param container whether the name comes from the key {@code container}, so that the engine supplies the address
+ * @param unhealthy whether the container runs, but has not passed its own {@code HEALTHCHECK}
+ * @param capacity the size of a server that has no backend to report its load; null if unknown
  */
 public record NamedEndpoint(
         String name,
@@ -24,7 +27,9 @@ public record NamedEndpoint(
         @Nullable AddressRange network,
 
         @JsonInclude(NON_DEFAULT) boolean closed,
-        @JsonInclude(NON_DEFAULT) boolean container) {
+        @JsonInclude(NON_DEFAULT) boolean container,
+        @JsonInclude(NON_DEFAULT) boolean unhealthy,
+        @Nullable Capacity capacity) {
     public static final int MAX_NAME_CHARS = 100;
 
     /** Creates an endpoint. An overlong name is truncated and given a hash suffix to keep it unique. */
@@ -32,21 +37,29 @@ public record NamedEndpoint(
         String fitting = name.length() <= MAX_NAME_CHARS
                 ? name
                 : name.substring(0, MAX_NAME_CHARS - 9) + "-" + Integer.toHexString(name.hashCode());
-        return new NamedEndpoint(fitting, host, null, false, false);
+        return new NamedEndpoint(fitting, host, null, false, false, false, null);
     }
 
     /** Creates an endpoint for a container whose address is not known yet. */
     public static NamedEndpoint ofContainer(String name) {
-        return new NamedEndpoint(name, null, null, false, true);
+        return new NamedEndpoint(name, null, null, false, true, false, null);
     }
 
     /** Returns a copy with the given host and network. */
     public NamedEndpoint at(@Nullable String otherHost, @Nullable AddressRange otherNetwork) {
-        return new NamedEndpoint(name, otherHost, otherNetwork, closed, container);
+        return new NamedEndpoint(name, otherHost, otherNetwork, closed, container, unhealthy, capacity);
     }
 
     /** Returns a copy marked as {@link #closed}. */
     public NamedEndpoint asClosed() {
-        return new NamedEndpoint(name, host, network, true, container);
+        return new NamedEndpoint(name, host, network, true, container, unhealthy, capacity);
+    }
+
+    public NamedEndpoint withUnhealthy(boolean fails) {
+        return new NamedEndpoint(name, host, network, closed, container, fails, capacity);
+    }
+
+    public NamedEndpoint withCapacity(@Nullable Capacity size) {
+        return new NamedEndpoint(name, host, network, closed, container, unhealthy, size);
     }
 }

@@ -34,6 +34,8 @@ record Candidate(
     static final Comparator<Candidate> ORDER = Comparator.comparing(
                     (Candidate candidate) -> candidate.source().isLimited())
             .thenComparing(Candidate::isDormant)
+            .thenComparing(candidate -> candidate.application().isContainer()
+                    && candidate.application().isUnhealthy())
             .thenComparing(candidate -> !candidate.isProtected())
             .thenComparing(Candidate::isChild)
             .thenComparing(candidate -> candidate.application().origin().kind())

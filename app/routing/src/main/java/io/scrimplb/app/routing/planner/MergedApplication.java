@@ -64,8 +64,10 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         }
         // Nobody reports the state of an absent machine's endpoints, so they are only a fallback.
         if (members.stream()
-                .anyMatch(member ->
-                        !member.source().isAbsent() && member.answers() && !gate.holdsBack(member.version()))) {
+                .anyMatch(member -> !member.source().isAbsent()
+                        && member.answers()
+                        && !member.application().isUnhealthy()
+                        && !gate.holdsBack(member.version()))) {
             members.removeIf(member -> member.source().isAbsent());
         }
         return new MergedApplication(first, members, rollout);
@@ -114,11 +116,12 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
     private static List<OfferedVersion> offeredVersions(List<Candidate> candidates) {
         List<OfferedVersion> offered = new ArrayList<>();
         for (Candidate candidate : candidates) {
-            if (!candidate.endpoints().isEmpty()) {
+            if (!candidate.onlyResponds()) {
+                int endpoints = candidate.endpoints().size();
                 Branch branch = candidate.application().branch();
                 offered.add(new OfferedVersion(
                         candidate.version(),
-                        branch == null ? candidate.endpoints().size() : branch.endpoints(),
+                        branch == null || endpoints == 0 ? endpoints : branch.endpoints(),
                         candidate.application().options().compatibleWith().stream()
                                 .map(VersionRange::new)
                                 .toList(),

@@ -148,6 +148,11 @@ public enum RegistryProblem implements ProblemCode {
                     + " share these settings, so the values from {other} are used.",
             "Use the same settings everywhere.")),
     FILTERS_DIFFER(notMerged("other access filters", "the same filters")),
+    RESOURCES_UNKNOWN(warning(
+            Subject.APPLICATION,
+            "{name} is not balanced by drf",
+            "The CPU and memory of {source} are unknown, so all requests are balanced by least connections.",
+            "Add 'cpu' and 'memory' to that server's lease, or run a backend on it.")),
     NO_VERSION_MAY_SERVE(error(
             Subject.APPLICATION,
             "{name} has no usable version",
@@ -247,6 +252,12 @@ public enum RegistryProblem implements ProblemCode {
                     "The Scrimp process left the cluster unexpectedly. The applications on its"
                             + " machine keep receiving requests as long as they respond.",
                     "Start Scrimp on that machine again.")
+            .withCondition(Problem.AWAY)),
+    BACKEND_LEFT(warning(
+                    "backend",
+                    "Scrimp on {name} is gone",
+                    "The Scrimp process left the cluster unexpectedly, and its machine gets no requests.",
+                    "Check that Scrimp is running there, and that it can reach every load balancer.")
             .withCondition(Problem.AWAY)),
     BACKEND_UNREACHABLE(warning(
                     "backend",

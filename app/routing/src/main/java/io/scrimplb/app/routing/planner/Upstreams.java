@@ -10,6 +10,7 @@ import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.EndpointOverride;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.membership.AddressText;
@@ -17,6 +18,8 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -82,6 +85,9 @@ final class Upstreams {
             application.members().forEach(this::reportOpenPort);
         }
 
+        if (usesResources(first.settings().balance())) {
+            reportUnknownResources(application);
+        }
         HealthSpec health = first.settings().health();
         // No backend process watches the server of a lease, so only a check can notice that it has failed.
         if (health.check().isEmpty()
@@ -105,6 +111,31 @@ final class Upstreams {
                 first.settings().queue(),
                 filters,
                 application.rollout().plan().split());
+    }
+
+    private static boolean usesResources(BalancePolicy policy) {
+        return (policy instanceof BalancePolicy.Sticky sticky ? sticky.first() : policy)
+                instanceof BalancePolicy.DominantResource;
+    }
+
+    private static Optional<Capacity> capacity(Candidate member) {
+        return Optional.ofNullable(member.application().endpoint()).map(NamedEndpoint::capacity);
+    }
+
+    private void reportUnknownResources(MergedApplication application) {
+        if (application.members().stream()
+                        .mapToInt(member -> member.endpoints().size())
+                        .sum()
+                > 1) {
+            application.members().stream()
+                    .filter(member -> member.source().kind() != Source.Kind.MEMBER
+                            && capacity(member).isEmpty())
+                    .findFirst()
+                    .ifPresent(member -> findings.add(
+                            member.definition(),
+                            RegistryProblem.RESOURCES_UNKNOWN.of(
+                                    arg("source", member.definition().place()))));
+        }
     }
 
     private List<FilterSpec> filters(Candidate first, Optional<MaintenanceSpec> maintenance) {
@@ -226,7 +257,9 @@ final class Upstreams {
                         new ChildSpec(child.endpoints(), child.path().size(), child.state() != Branch.State.STOPPED)),
                 ownCheck,
                 endpointName(member),
-                content(application.options()));
+                content(application.options()),
+                application.isUnhealthy(),
+                capacity(member));
     }
 
     static String endpointName(Candidate member) {

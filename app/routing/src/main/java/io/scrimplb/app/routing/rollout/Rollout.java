@@ -5,16 +5,18 @@ import io.scrimplb.app.routing.rollout.RolloutMessage.Reach;
 import io.scrimplb.app.routing.rollout.RolloutPlan.Entry;
 import io.scrimplb.app.routing.rollout.RolloutState.Choice;
 import io.scrimplb.app.routing.rollout.RolloutState.Mark;
+import io.scrimplb.app.routing.rollout.Rollouts.Outage;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /** One load balancer's view of the rollout of one application. Not thread-safe. */
 final class Rollout {
     /**
-     * The delay before a failover to another version becomes permanent. It gives the current version time to come back.
-     * Without the delay, restarting all backends would promote whichever version started first.
+     * How long the current version may be down before another one takes its place. Without the delay, restarting all
+     * backends would promote whichever version started first.
      */
     static final Duration GRACE = Duration.ofSeconds(15);
 
@@ -40,6 +42,9 @@ final class Rollout {
      * The choice becomes permanent once it has lasted long enough.
      */
     private Duration unconfirmedFor = Duration.ZERO;
+
+    /** How long the active versions have been down. */
+    private Duration downFor = Duration.ZERO;
 
     /** How long the canary has had no endpoints. After a long absence ({@code FORGET}), its rollout starts over. */
     private Duration canaryMissing = Duration.ZERO;
@@ -76,7 +81,7 @@ final class Rollout {
 
     /** Records that the application no longer has any endpoints. */
     void withdraw() {
-        apply(snapshot.replan(state(), List.of(), reports.summary(), awaitingPeers));
+        apply(snapshot.replan(state(), List.of(), List.of(), reports.summary(), awaitingPeers));
     }
 
     void setAwaitingPeers(boolean waits) {
@@ -85,7 +90,7 @@ final class Rollout {
     }
 
     private RolloutSnapshot replan(RolloutState next) {
-        return snapshot.replan(next, snapshot.offered(), reports.summary(), awaitingPeers);
+        return snapshot.replan(next, snapshot.offered(), snapshot.down(), reports.summary(), awaitingPeers);
     }
 
     /** Puts a snapshot into effect, and returns whether the set of versions that get requests has changed. */
@@ -122,12 +127,15 @@ final class Rollout {
         Reach before = reports.here();
         changeReports(() -> reports.tick(elapsed, application, plan(), traffic));
         hasUnsentChanges |= before != reports.here() || reports.hasDisagreement();
+        if (!awaitingPeers) {
+            followOutage(elapsed, traffic, now);
+        }
         if (needsConfirmation()) {
             unconfirmedFor = unconfirmedFor.plus(elapsed);
             // Traffic is going to a version that we chose only provisionally, for example in a failover. Make the
             // choice permanent after 15 seconds, or after ten minutes for a version that is on hold.
             boolean held = snapshot.offered().size() == 1 && state().isMarked(plan().current(), Mark.Kind.HELD);
-            if (unconfirmedFor.compareTo(held ? FORGET : GRACE) >= 0) {
+            if (unconfirmedFor.compareTo(held ? FORGET : GRACE) >= 0 || (!held && wasRemoved())) {
                 change(state().takenOverBy(plan().current(), now));
             }
         }
@@ -140,6 +148,44 @@ final class Rollout {
             hasUnsentChanges |= !fit || current.requests() + canary.requests() > 0;
             judge(running.withSamples(current, canary, fit, elapsed), now);
         }
+    }
+
+    /** Returns whether the version that served here is no longer defined, and another release line serves instead. */
+    private boolean wasRemoved() {
+        return confirmed
+                && !state().isGuess()
+                && !plan().current().isSameReleaseLine(state().current())
+                && plan().serving().contains(plan().current());
+    }
+
+    /** Lets an incompatible version take over: at once after a drain, and after the grace period after a crash. */
+    private void followOutage(Duration elapsed, Rollouts.Traffic traffic, Instant now) {
+        Outage outage = outage(traffic);
+        downFor = outage == Outage.FAILED ? downFor.plus(elapsed) : Duration.ZERO;
+        boolean crashed = downFor.compareTo(GRACE) >= 0 && !reports.summary().mayAnswerElsewhere();
+        if (outage == Outage.DRAINED || crashed) {
+            // Only an operator brings back a version that was replaced.
+            plan().successors().stream()
+                    .filter(entry -> outage == Outage.DRAINED || entry.role() == RolloutPlan.Role.WAITING)
+                    .filter(entry -> traffic.outage(application, entry.version()) == Outage.NONE)
+                    .findFirst()
+                    .ifPresent(entry -> change(RolloutAction.takenOver(state(), plan(), entry.version(), now)));
+        }
+    }
+
+    private Outage outage(Rollouts.Traffic traffic) {
+        if (plan().serving().isEmpty()) {
+            return runs(snapshot.offered().isEmpty() ? state().current() : plan().current())
+                    ? Outage.NONE
+                    : Outage.FAILED;
+        }
+        // Measuring is not free, so leave out the applications that have nothing to switch to.
+        return plan().successors().isEmpty()
+                ? Outage.NONE
+                : plan().serving().stream()
+                        .map(version -> traffic.outage(application, version))
+                        .min(Comparator.naturalOrder())
+                        .orElseThrow();
     }
 
     private boolean needsConfirmation() {

@@ -104,6 +104,17 @@ public enum RolloutAction {
         return next;
     }
 
+    /**
+     * Promotes a version because the active ones have stopped. The timestamp is the oldest possible, so that a
+     * simultaneous decision of an operator wins.
+     */
+    static RolloutState takenOver(RolloutState state, RolloutPlan plan, ApplicationVersion version, Instant now) {
+        long at = state.nextTimestamp();
+        String why = version + " took over while it was out of service; to switch back, promote it";
+        return promoted(state.withMark(version, lifted(at)), plan, version, why, at, now)
+                .withMark(plan.current(), new Mark(Mark.Kind.REPLACED, why, at));
+    }
+
     static RolloutState rolledBack(RolloutState state, ApplicationVersion version, String why, long at) {
         // If the version was already rolled back, keep the original reason, because it may quote the canary's failure
         // rate or latency.

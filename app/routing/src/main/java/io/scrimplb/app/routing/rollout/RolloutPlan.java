@@ -45,7 +45,7 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         /** Receives no requests because it was found to be faulty. */
         ROLLED_BACK,
         /**
-         * Serving as a fallback while the intended versions are unavailable. This role appears only in status reports.
+         * Serving as a fallback while the compatible, intended versions are unavailable. This role appears only in status reports.
          */
         STANDING_IN;
 
@@ -79,6 +79,15 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
         return versions.stream()
                 .filter(entry -> entry.version().equals(version))
                 .findFirst();
+    }
+
+    /** Returns the standby versions that can serve only in place of the active ones, in order of preference. */
+    List<Entry> successors() {
+        return versions.stream()
+                .filter(entry -> split.groups().stream()
+                        .anyMatch(group -> group.incompatible()
+                                && group.versions().contains(entry.version().text())))
+                .toList();
     }
 
     Optional<Entry> canary() {

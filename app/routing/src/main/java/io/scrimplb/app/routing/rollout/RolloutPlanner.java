@@ -38,6 +38,7 @@ final class RolloutPlanner {
     private final List<OfferedVersion> admitted = new ArrayList<>();
     private final List<Entry> serving = new ArrayList<>();
     private final List<Entry> waiting = new ArrayList<>();
+    private final Set<ApplicationVersion> incompatible = new HashSet<>();
     private HashKey canaryKey = HashKey.CLIENT;
 
     private RolloutPlanner(RolloutState state, ApplicationVersion current) {
@@ -50,11 +51,16 @@ final class RolloutPlanner {
      *
      * @param offered the distinct versions that backends offer to this load balancer, in ascending order; must not be
      *     empty
+     * @param down the versions that are defined, but have no endpoint at present
      * @param elsewhere the versions that other load balancers serve. These are considered too, even if they are not in
      *     {@code offered}, so that all load balancers reach the same decision
      */
     static RolloutPlan plan(
-            RolloutState state, List<OfferedVersion> offered, PeerReports.Summary elsewhere, RolloutPlan before) {
+            RolloutState state,
+            List<OfferedVersion> offered,
+            List<OfferedVersion> down,
+            PeerReports.Summary elsewhere,
+            RolloutPlan before) {
         Map<ApplicationVersion, OfferedVersion> all = new HashMap<>();
         offered.forEach(offer -> all.put(offer.version(), offer));
         Set<ApplicationVersion> servedElsewhere = new HashSet<>();
@@ -62,11 +68,21 @@ final class RolloutPlanner {
             servedElsewhere.addAll(together);
             together.forEach(version -> all.computeIfAbsent(version, v -> OfferedVersion.elsewhere(v, together)));
         }
-        ApplicationVersion current = all.values().stream()
+        ApplicationVersion running = all.values().stream()
                 .map(OfferedVersion::version)
                 .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
                 .min(successorOrder(state, before, servedElsewhere))
                 .orElse(state.current());
+        // A version that has crashed stays current, so that no incompatible one serves before the grace period ends.
+        Optional<OfferedVersion> crashed = down.stream()
+                .filter(offer -> offer.version().equals(state.current())
+                        || (offer.version().equals(before.current()) && !running.equals(state.current())))
+                .filter(offer -> !state.isMarked(offer.version(), Mark.Kind.ROLLED_BACK))
+                .filter(offer -> all.containsKey(running) && !all.get(running).isCompatibleWith(offer))
+                .filter(offer -> !all.containsKey(offer.version()))
+                .findFirst();
+        crashed.ifPresent(offer -> all.put(offer.version(), offer));
+        ApplicationVersion current = crashed.map(OfferedVersion::version).orElse(running);
         RolloutPlanner planner = new RolloutPlanner(state, current);
         all.values().stream()
                 .sorted(Comparator.comparing(
@@ -74,16 +90,19 @@ final class RolloutPlanner {
                         Comparator.comparing((ApplicationVersion version) -> !version.equals(current))
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
-        // If we cannot reach the active version but other load balancers can, do not fall back to another version.
-        // Otherwise the cluster could serve two incompatible versions at once.
-        boolean standIns = !planner.admitted.removeIf(OfferedVersion::isElsewhere) && !elsewhere.onlyUnreachable();
+        offered.stream()
+                .filter(offer -> !planner.admitted.stream().allMatch(offer::isCompatibleWith))
+                .forEach(offer -> planner.incompatible.add(offer.version()));
+        // No takeover will come while other load balancers can reach the active version.
+        boolean mayEnd = (!planner.admitted.removeIf(OfferedVersion::isElsewhere) || crashed.isPresent())
+                && !elsewhere.onlyUnreachable();
         if (!planner.admitted.isEmpty()) {
             planner.divide();
         }
         // Let clients pick a version by header or cookie only while at least one version is in service. Otherwise, a
         // client could reach a standby version without passing its access filters.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
-        return planner.result(standIns, elsewhere.mayAnswerElsewhere(), pin);
+        return planner.result(mayEnd, pin);
     }
 
     /**
@@ -93,13 +112,14 @@ final class RolloutPlanner {
     static RolloutPlan undecided(RolloutState state, List<OfferedVersion> offered) {
         RolloutPlanner planner = new RolloutPlanner(state, state.current());
         offered.forEach(offer -> planner.keep(offer, Role.WAITING, RolloutPlan.UNDECIDED));
-        return planner.result(false, false, Optional.empty());
+        offered.forEach(offer -> planner.incompatible.add(offer.version()));
+        return planner.result(false, Optional.empty());
     }
 
-    private RolloutPlan result(boolean standIns, boolean servesElsewhere, Optional<HashKey> pin) {
+    private RolloutPlan result(boolean mayEnd, Optional<HashKey> pin) {
         List<Entry> all = new ArrayList<>(serving);
         all.addAll(waiting);
-        return new RolloutPlan(current, all, split(standIns, servesElsewhere, pin));
+        return new RolloutPlan(current, all, split(mayEnd, pin));
     }
 
     /**
@@ -183,8 +203,8 @@ final class RolloutPlanner {
                 .filter(offer -> !offer.isCompatibleWith(other))
                 .findFirst()
                 .map(offer -> "waits, because it is not compatible with " + offer.version()
-                        + (offer.isElsewhere() ? ", which only other load balancers can reach" : "")
-                        + "; to switch, stop the serving version or promote the waiting one");
+                        + (offer.isElsewhere() ? ", which this load balancer cannot reach" : "")
+                        + "; to switch, drain the serving version or promote the waiting one");
     }
 
     private void keep(OfferedVersion other, Role role, String why) {
@@ -250,7 +270,7 @@ final class RolloutPlanner {
                         .toList());
     }
 
-    private SplitSpec split(boolean standIns, boolean servesElsewhere, Optional<HashKey> pin) {
+    private SplitSpec split(boolean mayEnd, Optional<HashKey> pin) {
         Set<String> together = serving.stream()
                 .filter(entry -> entry.role() == Role.SERVING)
                 .map(entry -> entry.version().text())
@@ -262,13 +282,14 @@ final class RolloutPlanner {
         List<SplitSpec.Group> groups = new ArrayList<>(List.of(new SplitSpec.Group(together, 100, false)));
         Stream.concat(serving.stream(), waiting.stream())
                 .filter(entry -> entry.role() != Role.SERVING && entry.role() != Role.ROLLED_BACK)
-                .filter(entry -> standIns || !entry.role().waits())
                 .limit(MAX_VERSIONS)
                 .forEach(entry -> groups.add(new SplitSpec.Group(
                         Set.of(entry.version().text()),
                         entry.percent(),
-                        entry.role().waits())));
-        return new SplitSpec(
-                groups, canaryKey, pin, servesElsewhere && groups.stream().anyMatch(SplitSpec.Group::waits));
+                        entry.role().waits(),
+                        incompatible.contains(entry.version()))));
+        boolean hasSuccessor = waiting.stream()
+                .anyMatch(entry -> entry.role() == Role.WAITING && incompatible.contains(entry.version()));
+        return new SplitSpec(groups, canaryKey, pin, mayEnd && hasSuccessor);
     }
 }

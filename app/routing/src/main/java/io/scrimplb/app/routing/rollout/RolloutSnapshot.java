@@ -20,12 +20,14 @@ import org.jspecify.annotations.Nullable;
  * Immutable, so deriving the next snapshot has no effect until it is passed to {@link Rollouts#apply}.
  *
  * @param offered the distinct running versions in ascending order
+ * @param down the versions that are defined, but have no endpoint at present
  * @param trial the measurements for the current step of an automatic rollout, or null if there is none
  * @param progress see {@link RolloutStatus#progress}
  */
 public record RolloutSnapshot(
         RolloutState state,
         List<OfferedVersion> offered,
+        List<OfferedVersion> down,
         PeerReports.Summary peers,
         RolloutPlan plan,
         @Nullable CanaryTrial trial,
@@ -38,19 +40,23 @@ public record RolloutSnapshot(
 
     static RolloutSnapshot initial(RolloutState state) {
         var noPeers = new PeerReports.Summary(List.of(), false, false);
-        return new RolloutSnapshot(state, List.of(), noPeers, RolloutPlan.NONE, null, Optional.empty());
+        return new RolloutSnapshot(state, List.of(), List.of(), noPeers, RolloutPlan.NONE, null, Optional.empty());
     }
 
     /**
      * Decides which of the running versions get requests. Returns this snapshot if nothing has changed.
      *
-     * @param running the running versions, possibly with duplicates
+     * @param running the defined versions with their numbers of endpoints, possibly with duplicates
      */
     public RolloutSnapshot withVersions(List<OfferedVersion> running, RolloutInput input) {
         if (this == NONE && running.stream().allMatch(offer -> offer.version().equals(ApplicationVersion.NONE))) {
             return this;
         }
-        List<OfferedVersion> versions = OfferedVersion.joined(running);
+        List<OfferedVersion> versions = OfferedVersion.joined(
+                running.stream().filter(offer -> offer.endpoints() > 0).toList());
+        List<OfferedVersion> stopped = OfferedVersion.joined(running).stream()
+                .filter(offer -> offer.endpoints() == 0)
+                .toList();
         RolloutState next = state;
         if (state.isGuess() && !versions.isEmpty()) {
             // We have no record of which running version is the established one and which is being rolled out. Most
@@ -58,13 +64,17 @@ public record RolloutSnapshot(
             SortedSet<ApplicationVersion> all = new TreeSet<>();
             versions.forEach(offer -> all.add(offer.version()));
             peers.serving().forEach(all::addAll);
+            stopped.stream()
+                    .map(OfferedVersion::version)
+                    .filter(state.current()::equals)
+                    .forEach(all::add);
             boolean certain = input.settled() && !input.awaitingPeers() && all.size() == 1;
             long since = certain ? input.now().toEpochMilli() : RolloutState.GUESSED;
             next = state.with(new Choice(all.first(), state.choice().at(), since));
         }
-        return versions.equals(offered) && next.equals(state)
+        return versions.equals(offered) && stopped.equals(down) && next.equals(state)
                 ? this
-                : replan(next, versions, peers, input.awaitingPeers());
+                : replan(next, versions, stopped, peers, input.awaitingPeers());
     }
 
     /**
@@ -72,9 +82,14 @@ public record RolloutSnapshot(
      * measurements of an automatic rollout are carried over only if the same canary version is still at the same step.
      */
     RolloutSnapshot replan(
-            RolloutState nextState, List<OfferedVersion> versions, PeerReports.Summary reports, boolean awaitingPeers) {
-        RolloutPlan next =
-                versions.isEmpty() ? RolloutPlan.NONE : RolloutPlanner.plan(nextState, versions, reports, plan);
+            RolloutState nextState,
+            List<OfferedVersion> versions,
+            List<OfferedVersion> stopped,
+            PeerReports.Summary reports,
+            boolean awaitingPeers) {
+        RolloutPlan next = versions.isEmpty()
+                ? RolloutPlan.NONE
+                : RolloutPlanner.plan(nextState, versions, stopped, reports, plan);
         if (awaitingPeers && !plan.serving().containsAll(next.serving())) {
             next = RolloutPlanner.undecided(nextState, versions);
         }
@@ -85,7 +100,7 @@ public record RolloutSnapshot(
                 .flatMap(offer -> offer.settings().automatic().stream())
                 .findFirst()
                 .orElse(null);
-        var planned = new RolloutSnapshot(nextState, versions, reports, next, null, Optional.empty());
+        var planned = new RolloutSnapshot(nextState, versions, stopped, reports, next, null, Optional.empty());
         if (canary == null || rules == null) {
             return planned;
         }
@@ -101,7 +116,7 @@ public record RolloutSnapshot(
     }
 
     RolloutSnapshot withTrial(CanaryTrial nextTrial, Optional<String> nextProgress) {
-        return new RolloutSnapshot(state, offered, peers, plan, nextTrial, nextProgress);
+        return new RolloutSnapshot(state, offered, down, peers, plan, nextTrial, nextProgress);
     }
 
     boolean isOffered(ApplicationVersion version) {

@@ -37,6 +37,15 @@ public final class Rollouts {
     private boolean awaitingPeers;
     private Runnable onServingChanged = () -> {};
 
+    /** The state of a version as a whole. Its best endpoint decides, in this order. */
+    public enum Outage {
+        NONE,
+        /** It may be running, but has not passed a health check. This neither causes a takeover nor allows one. */
+        UNPROVEN,
+        FAILED,
+        DRAINED
+    }
+
     /** Supplies request measurements and endpoint health for each version. */
     @FunctionalInterface
     public interface Traffic {
@@ -59,6 +68,11 @@ public final class Rollouts {
         /** Returns whether all of a version's endpoints are down, as seen from this load balancer. */
         default boolean hasStopped(String application, ApplicationVersion version) {
             return false;
+        }
+
+        /** Returns what keeps all of a version's endpoints from serving, as seen from this load balancer. */
+        default Outage outage(String application, ApplicationVersion version) {
+            return hasStopped(application, version) ? Outage.FAILED : Outage.NONE;
         }
 
         /** Returns the number of successful requests to a version's current endpoints. */

@@ -104,7 +104,13 @@ final class RegistryEndpointsTest {
         Application container = BLOG.at(
                 80,
                 new NamedEndpoint(
-                        "web", "172.17.0.2", AddressRange.parse("172.17.0.0/16").orElseThrow(), false, false));
+                        "web",
+                        "172.17.0.2",
+                        AddressRange.parse("172.17.0.0/16").orElseThrow(),
+                        false,
+                        false,
+                        false,
+                        null));
 
         cluster.backendAt("far", "10.0.0.2", container);
         assertThat(endpoints()).isEmpty();

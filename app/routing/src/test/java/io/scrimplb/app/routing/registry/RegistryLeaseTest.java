@@ -3,11 +3,13 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.core.config.application.AnnouncementRequest;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
@@ -47,6 +49,25 @@ class RegistryLeaseTest {
         assertThat(cluster.endpoints("blog"))
                 .containsExactly("blog@10.1.0.1:3000", "blog@[2001:db8:0:0:0:0:0:7]:3000", "web");
         assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void drfKnowsTheSizeOfALeasedServerOrSaysThatItDoesNot() throws Exception {
+        String body = "{\"port\": 3000, \"balance\": \"drf\"%s}";
+        Application unsized =
+                AnnouncementRequest.read("jobs", body.formatted("")).application();
+        Application sized = AnnouncementRequest.read("jobs", body.formatted(", \"cpu\": 0.5, \"memory\": \"1g\""))
+                .application();
+        announce(Claims.UNLIMITED, "10.1.0.1", "10.1.0.1", sized);
+        announce(Claims.UNLIMITED, "10.1.0.2", "10.1.0.2", unsized);
+        assertThat(cluster.problems()).singleElement().asString().contains("10.1.0.2", "least connections");
+
+        announce(Claims.UNLIMITED, "10.1.0.2", "10.1.0.2", sized);
+
+        assertThat(cluster.problems()).isEmpty();
+        assertThat(cluster.registry.spec().upstreams().get(0).endpoints())
+                .hasSize(2)
+                .allMatch(endpoint -> endpoint.capacity().equals(Optional.of(new Capacity(0.5, 1L << 30))));
     }
 
     @Test

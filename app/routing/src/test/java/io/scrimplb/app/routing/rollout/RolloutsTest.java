@@ -53,14 +53,62 @@ class RolloutsTest {
     void anOldVersionThatOnlyRestartsGoesOn() {
         a.sees("2.4.2").sees("2.4.2", "2.5.1");
         for (int restart = 0; restart < 3; restart++) {
-            a.sees("2.5.1").pass(Rollout.GRACE.minusSeconds(1));
-            assertThat(a.sees("2.4.2", "2.5.1").roles()).isEqualTo("2.4.2 serving, 2.5.1 waiting");
+            assertThat(a.sees("!2.4.2", "2.5.1")
+                            .pass(Rollout.GRACE.minusSeconds(1))
+                            .roles())
+                    .isEqualTo("2.5.1 waiting");
+            assertThat(a.plan().split().expectsTakeover()).isTrue();
+            assertThat(a.sees("2.4.2", "2.5.1").pass(Duration.ofSeconds(1)).roles())
+                    .isEqualTo("2.4.2 serving, 2.5.1 waiting");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2.4.1, 2.6.0", "2.6.0, 2.4.1"})
+    void onlyTheOperatorReversesATakeover(String old, String next) throws Exception {
+        a.sees(old).sees(old, next).sees("!" + old, next).pass(Rollout.GRACE);
+        assertThat(a.roles()).isEqualTo(next + " serving");
+
+        a.sees(old, next).sees(old, "!" + next).pass(Duration.ofHours(1));
+        assertThat(a.roles()).isEqualTo(old + " replaced");
+        assertThat(a.plan().split().groups())
+                .filteredOn(SplitSpec.Group::waits)
+                .allMatch(SplitSpec.Group::incompatible);
+
+        a.decide(RolloutAction.PROMOTE, old);
+        assertThat(a.roles()).isEqualTo(old + " serving");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DRAINED, NONE, 1, 2.0.0",
+        "FAILED, NONE, 14, 1.0.0",
+        "FAILED, NONE, 15, 2.0.0",
+        "UNPROVEN, NONE, 600, 1.0.0",
+        "DRAINED, UNPROVEN, 600, 1.0.0",
+        "FAILED, FAILED, 600, 1.0.0"
+    })
+    void onlyAWorkingVersionTakesOver(Rollouts.Outage old, Rollouts.Outage next, int seconds, String current) {
+        a.sees("1.0.0").sees("1.0.0", "2.0.0");
+
+        run(a, seconds, new Rollouts.Traffic() {
+            @Override
+            public VersionSample take(String application, ApplicationVersion version) {
+                return VersionSample.EMPTY;
+            }
+
+            @Override
+            public Rollouts.Outage outage(String application, ApplicationVersion version) {
+                return version.text().equals("1.0.0") ? old : next;
+            }
+        });
+
+        assertThat(a.plan().current().text()).isEqualTo(current);
     }
 
     @Test
     void anOldVersionThatComesBackLaterWaits() {
-        a.sees("2.4.2").sees("2.5.1").pass(Rollout.GRACE);
+        a.sees("2.4.2").sees("2.5.1").pass(Duration.ofSeconds(1));
 
         assertThat(a.sees("2.4.2", "2.5.1").roles()).isEqualTo("2.4.2 waiting, 2.5.1 serving");
     }
@@ -260,7 +308,7 @@ class RolloutsTest {
             b.pass(Duration.ofSeconds(1)).meet(a);
             assertThat(b.roles()).isEqualTo("2.0.0 waiting");
         }
-        assertThat(b.plan().split().groups()).allMatch(group -> group.versions().isEmpty());
+        assertThat(b.plan().split().groups()).allMatch(group -> group.versions().isEmpty() || group.incompatible());
 
         a.sees("2.0.0").meet(b);
 
@@ -275,44 +323,24 @@ class RolloutsTest {
     }
 
     @Test
-    void aWaitingVersionDoesNotGoOnStandingInForOneThatAnswersAnotherLoadBalancer() {
+    void aWaitingVersionTakesOverOnlyWhenTheOldOneAnswersNoLoadBalancer() {
         a.sees("1.0.0").sees("1.0.0", "2.0.0");
         b.sees("1.0.0").sees("1.0.0", "2.0.0");
-        Runnable second = () -> {
+        for (int responses = 0; responses < 600; responses++) {
+            b.tick(new Observed(false, responses));
             a.tick(new Observed(true, 0));
             a.meet(b);
-        };
-        for (int responses = 0; responses <= PeerReports.CONFIRMATION_DELAY.toSeconds() + 1; responses++) {
-            b.tick(new Observed(false, responses));
-            second.run();
         }
-        assertThat(a.plan().split().groups())
-                .noneMatch(group -> group.versions().contains("2.0.0"));
+        assertThat(a.roles()).as("with a broken link").isEqualTo("1.0.0 serving, 2.0.0 waiting");
+        assertThat(a.plan().split().expectsTakeover()).isFalse();
 
         b.tick(new Observed(true, 0));
-        second.run();
-
-        assertThat(a.plan().split().groups()).anyMatch(group -> group.versions().contains("2.0.0"));
-    }
-
-    @Test
-    void silenceLetsAWaitingVersionInOnlyWhenTheOldOneAnswersNoLoadBalancer() {
-        a.sees("1.0.0").sees("1.0.0", "2.0.0");
-        assertThat(a.plan().split().servesElsewhere()).as("alone").isFalse();
-        b.sees("1.0.0").sees("1.0.0", "2.0.0").meet(a);
-        assertThat(a.plan().split().servesElsewhere())
-                .as("before it has noticed")
-                .isTrue();
-
-        b.tick(new Observed(false, 0));
-        b.tick(new Observed(false, 1));
         a.meet(b);
         a.tick(new Observed(true, 0));
-        assertThat(a.plan().split().servesElsewhere()).as("with a broken link").isTrue();
-
-        b.tick(new Observed(true, 1));
         a.meet(b);
-        assertThat(a.plan().split().servesElsewhere()).as("with a dead host").isFalse();
+
+        assertThat(a.roles()).as("with a dead host").isEqualTo("1.0.0 replaced, 2.0.0 serving");
+        assertThat(b.roles()).isEqualTo(a.roles());
     }
 
     private record Observed(boolean stopped, long responses) implements Rollouts.Traffic {
@@ -323,7 +351,7 @@ class RolloutsTest {
 
         @Override
         public boolean hasStopped(String application, ApplicationVersion version) {
-            return stopped;
+            return stopped && version.text().equals("1.0.0");
         }
 
         @Override

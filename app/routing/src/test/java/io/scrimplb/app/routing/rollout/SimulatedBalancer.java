@@ -52,14 +52,14 @@ final class SimulatedBalancer {
                 .rollout();
     }
 
-    /** @param endpoints each a version, perhaps with a range that it is compatible with, as in {@code 2.5.0=2.4.x} */
+    /** @param endpoints each a version, perhaps with a range that it is compatible with, as in {@code 2.5.0=2.4.x}. A leading {@code !} marks a crash */
     SimulatedBalancer sees(String... endpoints) {
         List<OfferedVersion> offered = new ArrayList<>();
         for (String endpoint : endpoints) {
-            String[] parts = endpoint.split("=", 2);
+            String[] parts = endpoint.replace("!", "").split("=", 2);
             offered.add(new OfferedVersion(
                     VERSIONS.computeIfAbsent(parts[0], ApplicationVersion::of),
-                    1,
+                    endpoint.startsWith("!") ? 0 : 1,
                     parts.length == 1 ? List.of() : List.of(new VersionRange(parts[1])),
                     own.getOrDefault(parts[0], settings)));
         }

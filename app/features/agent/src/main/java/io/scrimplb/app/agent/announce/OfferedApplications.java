@@ -234,7 +234,7 @@ final class OfferedApplications {
         return byName;
     }
 
-    /** Returns whether the definition belongs to a container that is stopped, not ready, or recently deleted. */
+    /** Returns whether the definition belongs to a container that is stopped, not listening, or recently deleted. */
     static boolean isIdleContainer(Application definition) {
         return definition.isContainer() && !definition.hasPort();
     }

@@ -108,15 +108,17 @@ public enum AgentProblem implements ProblemCode {
             "The container {container} of {application} cannot be found, because Docker support is off.",
             "On a load balancer, " + Installation.CURRENT.flagAdvice("--docker")
                     + ". On a backend, start 'scrimp backend' again with --docker.")),
-    CONTAINER_UNHEALTHY(error(
+    CONTAINER_UNHEALTHY(warning(
             "docker",
-            "A container on {machine} is not served",
-            "The container {container} of {application} fails its health check.",
+            "A container on {machine} is not healthy",
+            "The container {container} of {application} fails its health check. It gets requests only"
+                    + " while no healthy endpoint answers.",
             "Check the container's log.")),
-    CONTAINER_STILL_STARTING(error(
+    CONTAINER_STILL_STARTING(warning(
             "docker",
-            "A container on {machine} is not served",
-            "The container {container} of {application} has not passed its health check yet.",
+            "A container on {machine} is not healthy",
+            "The container {container} of {application} has not passed its health check yet. It gets requests only"
+                    + " while no healthy endpoint answers.",
             "Check the container's log.")),
     CONTAINER_UNREACHABLE(error(
             "docker",

@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
  * Tracks Docker or Podman containers and derives applications from them. Performs no I/O and reads no clock. Not
  * thread-safe.
  *
- * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running, healthy and not stopping.
+ * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running and not stopping.
  * A TCP container must also have accepted a connection. Any other container is reported without a port. The load
- * balancers decide between containers that have the same name or route.
+ * balancers decide between containers that have the same name or route, and prefer those that pass their health check.
  */
 final class ContainerTable {
     /** The precision of the time limits below. */
@@ -56,11 +56,8 @@ final class ContainerTable {
      */
     static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
 
-    /** How long a container may fail to accept connections before a problem is reported. */
+    /** How long a container may fail to accept connections, or to pass its first health check, before a problem is reported. */
     static final Duration SILENT = Duration.ofSeconds(5);
-
-    /** How long a container may take to pass its own health check before a problem is reported. */
-    static final Duration SLOW = Duration.ofSeconds(60);
 
     /**
      * Identifies a port during one run of a container. After a restart, the container has a new start time, so the old
@@ -76,6 +73,13 @@ final class ContainerTable {
      */
     record Result(List<Application> applications, List<Problem> problems, Map<String, List<String>> containers) {
         static final Result NONE = new Result(List.of(), List.of(), Map.of());
+    }
+
+    /** The address of a ready container, and whether the container passes its health check or has none. */
+    record Place(NetworkPath networkPath, boolean healthy) {
+        Application applyTo(Application definition, NamedEndpoint endpoint) {
+            return networkPath.applyTo(definition, endpoint.withUnhealthy(!healthy));
+        }
     }
 
     private static final class Entry {
@@ -113,13 +117,14 @@ final class ContainerTable {
         }
 
         boolean isUp() {
-            return container.state() == State.RUNNING && signalled == null && !outdated;
+            return container.state() != State.STOPPED && signalled == null && !outdated;
         }
 
         /** Returns the container's address, or empty if it is not ready for requests. */
-        Optional<NetworkPath> pathTo(Labelled application) {
-            return Optional.ofNullable(networkPaths.get(application.config().applicationPort()))
-                    .filter(networkPath -> isUp());
+        Optional<Place> placeOf(int port) {
+            return Optional.ofNullable(networkPaths.get(port))
+                    .filter(networkPath -> isUp())
+                    .map(networkPath -> new Place(networkPath, container.state() == State.RUNNING));
         }
 
         boolean maySleep() {
@@ -246,7 +251,7 @@ final class ContainerTable {
             return entry.labels;
         }
         return entries.values().stream()
-                .filter(other -> other.container.state() == State.RUNNING
+                .filter(other -> other.container.state() != State.STOPPED
                         && other.image.failure().isEmpty())
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
@@ -379,13 +384,10 @@ final class ContainerTable {
     }
 
     /** Returns the addresses of the targets whose containers are ready. */
-    Map<ContainerTarget, NetworkPath> targetAddresses() {
-        Map<ContainerTarget, NetworkPath> found = new HashMap<>();
+    Map<ContainerTarget, Place> targetAddresses() {
+        Map<ContainerTarget, Place> found = new HashMap<>();
         for (ContainerTarget target : targets) {
-            entryOf(target)
-                    .filter(Entry::isUp)
-                    .map(entry -> entry.networkPaths.get(target.port()))
-                    .ifPresent(networkPath -> found.put(target, networkPath));
+            entryOf(target).flatMap(entry -> entry.placeOf(target.port())).ifPresent(place -> found.put(target, place));
         }
         return found;
     }
@@ -461,7 +463,12 @@ final class ContainerTable {
             for (Labelled application : labels.applications()) {
                 String name = application.config().name();
                 definitions.add(withOrigin(
-                        definition(entry.container, application, entry.pathTo(application)), entry.container, labels));
+                        definition(
+                                entry.container,
+                                application,
+                                entry.placeOf(application.config().applicationPort())),
+                        entry.container,
+                        labels));
                 trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
                         .ifPresent(problems::add);
                 byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
@@ -507,7 +514,8 @@ final class ContainerTable {
     private void followReadiness(Map<Entry, ContainerLabels> present, Instant now) {
         Set<String> next = new HashSet<>();
         present.forEach((entry, labels) -> labels.applications().stream()
-                .filter(application -> entry.pathTo(application).isPresent())
+                .filter(application ->
+                        entry.placeOf(application.config().applicationPort()).isPresent())
                 .forEach(application -> next.add(application.config().name())));
         ready.forEach(name -> interruptions.put(name, now));
         interruptions.keySet().removeAll(next);
@@ -521,14 +529,15 @@ final class ContainerTable {
     /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */
     boolean hasDeadlines(Instant now) {
         for (Entry entry : entries.values()) {
-            if (entry.signalled != null || (!entry.isUp() && now.isBefore(entry.since.plus(SLOW)))) {
+            boolean settled = entry.isUp() && entry.container.state() == State.RUNNING;
+            if (entry.signalled != null || (!settled && now.isBefore(entry.since.plus(SILENT)))) {
                 return true;
             }
         }
         return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
     }
 
-    private Application definition(Container container, Labelled application, Optional<NetworkPath> found) {
+    private Application definition(Container container, Labelled application, Optional<Place> found) {
         NamedEndpoint endpoint =
                 NamedEndpoint.of(ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null);
         if (found.isEmpty()) {
@@ -570,9 +579,9 @@ final class ContainerTable {
         int port = target.port();
         boolean tcp = !target.udp();
         State state = entry.container.state();
-        boolean late = !now.isBefore(entry.since.plus(SLOW));
+        boolean late = !now.isBefore(entry.since.plus(SILENT));
         List<NetworkPath> tried = entry.isUp() && !entry.networkPaths.containsKey(port) ? entry.tried.get(port) : null;
-        if (state == State.UNHEALTHY || (state == State.STARTING && late)) {
+        if (tried == null && (state == State.UNHEALTHY || (state == State.STARTING && late))) {
             AgentProblem code =
                     state == State.UNHEALTHY ? AgentProblem.CONTAINER_UNHEALTHY : AgentProblem.CONTAINER_STILL_STARTING;
             return Optional.of(code.of(arg("container", container), arg("application", name)));
@@ -585,7 +594,7 @@ final class ContainerTable {
             return Optional.of(AgentProblem.CONTAINER_UNREACHABLE.of(
                     arg("container", container), arg("application", name), arg("port", port + (tcp ? "" : "/udp"))));
         }
-        return tried == null || now.isBefore(entry.since.plus(SILENT))
+        return tried == null || !late
                 ? Optional.empty()
                 : Optional.of(AgentProblem.CONTAINER_PORT_CLOSED.of(
                         arg("container", container),

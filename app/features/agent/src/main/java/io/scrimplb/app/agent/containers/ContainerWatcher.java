@@ -120,7 +120,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private volatile Map<String, List<String>> byApplication = Map.of();
     private volatile List<String> unconfirmedRoutes = List.of();
     private volatile List<Container> containers = List.of();
-    private volatile Map<ContainerTarget, NetworkPath> targetAddresses = Map.of();
+    private volatile Map<ContainerTarget, ContainerTable.Place> targetAddresses = Map.of();
 
     // Accessed only on the worker thread.
     private final ContainerTable table;
@@ -223,18 +223,18 @@ public final class ContainerWatcher implements AutoCloseable {
 
     /** Returns a {@linkplain #follow followed} definition with its container's address, or without a port if the container is not ready. */
     public Application locate(Application definition) {
-        NetworkPath networkPath = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
-        return networkPath == null
+        ContainerTable.Place found = targetAddresses.get(ContainerTarget.of(definition, definition.endpointName()));
+        return found == null
                 ? definition.withPort(Application.NO_PORT)
-                : networkPath.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
+                : found.applyTo(definition, Objects.requireNonNull(definition.endpoint()));
     }
 
-    /** Returns whether a definition names a container that is missing, stopped or not healthy. */
+    /** Returns whether a definition names a container that is missing or stopped. */
     public boolean isDown(Application definition) {
         return definition.namesContainer()
                 && containers.stream()
                         .noneMatch(container -> container.name().equals(definition.endpointName())
-                                && container.state() == Container.State.RUNNING);
+                                && container.state() != Container.State.STOPPED);
     }
 
     /** Schedules an immediate inspection of the given containers. */

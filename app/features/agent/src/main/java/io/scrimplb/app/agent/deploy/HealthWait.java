@@ -26,6 +26,7 @@ final class HealthWait {
     private @Nullable Check running;
     private @Nullable Long nextNanos;
     private String reason = "it has no address";
+    private boolean awaitsContainer;
 
     /**
      * @param strict how to judge an application that has no health check path configured: true to fail on any 5xx
@@ -38,15 +39,18 @@ final class HealthWait {
 
     /**
      * Advances the health checks without blocking. Call this repeatedly until it returns true. Endpoints that have no
-     * address cannot be checked and are ignored.
+     * address, or that have not passed their container's own check, are ignored.
      *
      * @return true if there is at least one endpoint to check and all of them have passed
      */
     boolean hasPassed(List<Application> endpoints, long nowNanos) {
-        List<Application> all = endpoints.stream()
+        List<Application> reachable = endpoints.stream()
                 .flatMap(endpoint -> host.resolved(endpoint).stream())
                 .filter(Application::hasPort)
                 .toList();
+        List<Application> all =
+                reachable.stream().filter(endpoint -> !endpoint.isUnhealthy()).toList();
+        awaitsContainer = all.isEmpty() && !reachable.isEmpty();
         Check last = running;
         if (last != null && !all.contains(last.endpoint())) {
             // The endpoint being checked has been removed. Do not wait for the result, because the address of a removed
@@ -76,6 +80,11 @@ final class HealthWait {
 
     /** Returns the reason why the last check failed. */
     String reason() {
-        return reason;
+        return awaitsContainer ? "its container has not passed its HEALTHCHECK" : reason;
+    }
+
+    /** Returns whether only containers that have not passed their own check accept connections. They are worth a try. */
+    boolean awaitsContainer() {
+        return awaitsContainer;
     }
 }

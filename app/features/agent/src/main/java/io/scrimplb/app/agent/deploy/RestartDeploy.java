@@ -54,6 +54,10 @@ final class RestartDeploy implements Deploy {
     private Phase phase = Phase.DRAINING;
     private Duration healthLimit = Duration.ZERO;
     private boolean interrupted;
+    private final long beganNanos;
+
+    /** Whether requests try an unhealthy container, because they cannot wait any longer. The deploy still waits. */
+    private boolean triesContainer;
 
     RestartDeploy(
             ApplicationHost host,
@@ -63,6 +67,7 @@ final class RestartDeploy implements Deploy {
             DeployRequest request,
             Optional<Service> containers,
             long nowNanos) {
+        this.beganNanos = nowNanos;
         this.containers = containers;
         this.host = host;
         this.sleepers = sleepers;
@@ -89,7 +94,7 @@ final class RestartDeploy implements Deploy {
 
     @Override
     public HoldMode mode() {
-        return phase == Phase.RELEASING ? HoldMode.SWITCH : HoldMode.PAUSE;
+        return phase == Phase.RELEASING || triesContainer ? HoldMode.SWITCH : HoldMode.PAUSE;
     }
 
     /**
@@ -217,6 +222,7 @@ final class RestartDeploy implements Deploy {
                             + "). Requests have stopped waiting for the restart and can now fail; check the"
                             + " application's log and its 'health' setting");
         } else {
+            triesContainer |= health.awaitsContainer() && nowNanos - beganNanos >= Sleeper.START_LIMIT.toNanos();
             progress.waitsFor(health.reason() + "; "
                     + DeployProgress.requests(host.usage(name).waiting()) + " held");
         }

@@ -270,6 +270,9 @@ final class Sleeper {
             failures = startFailure.isPresent() ? 0 : failures;
             startFailure = Optional.empty();
             enter(State.AWAKE, nowNanos);
+        } else if (isStartOverdue(nowNanos) && health.awaitsContainer()) {
+            startFailure = Optional.empty();
+            enter(State.AWAKE, nowNanos);
         } else if (isStartOverdue(nowNanos)) {
             failToStart(
                     "it is not healthy after " + START_LIMIT.toSeconds() + " s (" + health.reason() + ")", nowNanos);
@@ -335,8 +338,7 @@ final class Sleeper {
     }
 
     /**
-     * Returns whether every application has an endpoint with an address. A stopped or unhealthy container has no
-     * address.
+     * Returns whether every application has an endpoint with an address. A stopped container has none.
      */
     private boolean hasAddresses() {
         return applications.values().stream()

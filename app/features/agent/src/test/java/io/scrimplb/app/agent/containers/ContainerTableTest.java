@@ -104,7 +104,7 @@ final class ContainerTableTest {
         table.interrupted("admin");
         after(Duration.ofHours(-1));
 
-        after(ContainerTable.SLOW);
+        after(ContainerTable.REPLACEMENT);
 
         assertThat(table.hasDeadlines(now)).isFalse();
     }
@@ -118,7 +118,7 @@ final class ContainerTableTest {
         after(ContainerTable.TICK);
         assertThat(table.hasDeadlines(now)).isTrue();
 
-        after(ContainerTable.SLOW);
+        after(ContainerTable.REPLACEMENT);
         assertThat(table.hasDeadlines(now)).isFalse();
     }
 

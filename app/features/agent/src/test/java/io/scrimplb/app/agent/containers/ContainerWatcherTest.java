@@ -184,19 +184,15 @@ final class ContainerWatcherTest {
     }
 
     @Test
-    void aContainerIsAnEndpointOnlyWhileItIsHealthy() throws IOException {
+    void aContainerIsAnEndpointWhateverItsHealthCheckSays() throws IOException {
         ObjectNode starting = web("web-1");
         starting.withObject("/State/Health").put("Status", "starting");
         watch(starting);
-        settle("other");
-        assertThat(announced).noneMatch(all -> all.contains("blog-web/web-1"));
-
-        engine.health("web-1", "healthy");
-        awaitAnnounced("blog-web/web-1", "other/other");
+        awaitAnnounced("blog-web/web-1");
 
         engine.health("web-1", "unhealthy");
-        awaitAnnounced("blog-web?", "other/other");
         awaitProblem("container web-1 of blog-web fails its health check");
+        awaitAnnounced("blog-web/web-1");
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.scrimplb.app.core.process.ManualWorker;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.membership.ApplicationUsage.VersionState;
 import io.scrimplb.membership.HoldMode;
@@ -78,6 +79,20 @@ class DeploysTest {
 
         assertThat(follow(Duration.ofSeconds(20)).state()).isEqualTo(State.DONE);
         assertThat(host.commands).containsExactly("stop", "start");
+    }
+
+    @Test
+    void anUnhealthyContainerCompletesNoDeployButGetsTheRequestsThatCannotWaitLonger() {
+        host.inContainers = true;
+        host.define(BLOG.at(3000, NamedEndpoint.of("blog-1", null).withUnhealthy(true)));
+        id = host.result(host.deploys.restartContainers("blog", restart())).id();
+        follow(Sleeper.START_LIMIT.minus(MOMENT));
+        assertThat(host.modes).containsEntry("blog", HoldMode.PAUSE);
+
+        assertThat(follow(MOMENT.multipliedBy(2)).state()).isEqualTo(State.WORKING);
+        assertThat(host.modes.get("blog").holds()).isFalse();
+
+        assertFailed(follow(DeployRequest.TIMEOUT), "has not passed its HEALTHCHECK");
     }
 
     @Test

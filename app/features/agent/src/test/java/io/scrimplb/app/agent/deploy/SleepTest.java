@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.SiteRules;
 import io.scrimplb.app.model.application.SleepConfig;
 import io.scrimplb.app.model.problem.Problem;
@@ -61,6 +62,20 @@ class SleepTest {
 
         assertAsleep();
         assertThat(host.announced().get(0).options().content()).isEqualTo(files.content());
+    }
+
+    @Test
+    void requestsWaitForTheHealthCheckOfAContainerAndTryItBeforeTheirWaitEnds() {
+        fallAsleep();
+        host.define(BLOG.at(3000, NamedEndpoint.of("blog-1", null).withUnhealthy(true)));
+        host.first.waiting = 1;
+
+        host.pass(Sleeper.START_LIMIT.minus(MOMENT));
+        assertThat(host.modes).containsEntry("blog", HoldMode.SLEEP);
+        host.pass(MOMENT.multipliedBy(2));
+
+        assertThat(host.modes).containsEntry("blog", HoldMode.WATCH);
+        assertThat(host.serving()).containsExactly("blog-1");
     }
 
     @Test

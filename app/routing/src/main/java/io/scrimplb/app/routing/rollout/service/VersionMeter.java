@@ -4,6 +4,7 @@ import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.rollout.Rollouts;
+import io.scrimplb.app.routing.rollout.Rollouts.Outage;
 import io.scrimplb.app.routing.rollout.VersionSample;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.VersionProbes;
@@ -11,6 +12,7 @@ import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,6 +80,28 @@ public final class VersionMeter implements Rollouts.Traffic {
     @Override
     public boolean hasStopped(String application, ApplicationVersion version) {
         return conditions(application, version).allMatch(UpstreamCondition.OfEndpoint::stopped);
+    }
+
+    @Override
+    public Outage outage(String application, ApplicationVersion version) {
+        return conditions(application, version)
+                .map(VersionMeter::outage)
+                .min(Comparator.naturalOrder())
+                // The proxy does not know a waiting version whose routes or protection differ.
+                .orElse(Outage.NONE);
+    }
+
+    private static Outage outage(UpstreamCondition.OfEndpoint endpoint) {
+        Set<EndpointFact> facts = endpoint.facts().keySet();
+        if (facts.contains(EndpointFact.DRAINING) || facts.contains(EndpointFact.DISABLED)) {
+            return Outage.DRAINED;
+        }
+        if (endpoint.stopped()
+                && !Set.of(EndpointFact.LEAVING, EndpointFact.SUSPECTED, EndpointFact.UNCHECKED)
+                        .containsAll(facts)) {
+            return Outage.FAILED;
+        }
+        return facts.contains(EndpointFact.UNCHECKED) ? Outage.UNPROVEN : Outage.NONE;
     }
 
     @Override

@@ -126,14 +126,19 @@ class RolloutPartitionTest {
     }
 
     @Test
-    void aRealStopIsConfirmedAtOnceAlsoByLoadBalancersWithoutClients() {
+    void aRealStopLeadsToATakeoverAfterTheGracePeriodAlsoAtLoadBalancersWithoutClients() {
         fleet.run(1_100);
         site.backends.get(0).applicationRuns = false;
 
         site.at(c).request();
-        assertThat(site.at(c).serves()).isEmpty();
-        fleet.run(200);
+        fleet.run(13_000);
+        assertThat(fleet.hosts).allMatch(host -> site.at(host).serves().isEmpty());
+        fleet.run(3_000);
 
+        assertAllServe("2.0.0");
+        site.backends.get(0).applicationRuns = true;
+        site.at(c).request();
+        fleet.run(60_000);
         assertAllServe("2.0.0");
     }
 
@@ -143,6 +148,8 @@ class RolloutPartitionTest {
         fleet.run(10_000);
 
         site.backends.get(0).applicationRuns = false;
+        site.at(c).request();
+        fleet.run(16_000);
 
         assertThat(site.at(c).serves()).containsExactly("2.0.0");
     }

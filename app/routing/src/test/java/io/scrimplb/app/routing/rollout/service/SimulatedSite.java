@@ -309,7 +309,7 @@ final class SimulatedSite {
                         .filter(version -> !upstream.split().waits(version))
                         .forEach(serving::add);
                 for (SplitSpec.Group standIn : upstream.split().groups()) {
-                    if (serving.isEmpty() && !upstream.split().servesElsewhere()) {
+                    if (serving.isEmpty() && !standIn.incompatible()) {
                         running.stream().filter(standIn.versions()::contains).forEach(serving::add);
                     }
                 }
