@@ -40,6 +40,11 @@ class DemoIT {
         demo.awaitStdout(
                 said -> said.contains("Responses are coming from backend-1 and backend-2."), "its own traffic");
 
+        Waiting.until(
+                "a job goes where its resource is plentiful",
+                () -> job(port, "render").contains("8-cores-2-GB")
+                        && job(port, "report").contains("2-cores-8-GB"));
+
         String crashed =
                 HttpClientConnection.get(port, "127.0.0.1:" + port, "/crash").body();
         String other = crashed.contains("backend-1") ? "backend-2" : "backend-1";
@@ -60,6 +65,11 @@ class DemoIT {
         try (var left = Files.list(temporary)) {
             assertThat(left).as("what is left in the temporary directory").isEmpty();
         }
+    }
+
+    private static String job(int port, String name) throws IOException {
+        return HttpClientConnection.get(port, "127.0.0.1:" + port, "/jobs/" + name)
+                .body();
     }
 
     /** Numbers of the backends that answer four requests. */

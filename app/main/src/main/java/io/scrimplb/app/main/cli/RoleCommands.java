@@ -89,6 +89,7 @@ record RoleCommands(CommandContext context) {
                 "",
                 "Example:  scrimp demo",
                 "The demo prints a URL to try, explains how to simulate a crash, and sends a few requests."
+                        + " It also balances random jobs across three simulated servers with the policy drf."
                         + " Press Ctrl-C to stop.");
         return CommandSpecs.runs(spec, () -> context.roles().runDemo());
     }

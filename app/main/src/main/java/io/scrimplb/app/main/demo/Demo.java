@@ -13,6 +13,7 @@ import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
+import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Role;
@@ -37,7 +38,7 @@ import java.util.concurrent.locks.LockSupport;
 /**
  * Runs a demo with one load balancer and two backends, all in this process and on the loopback address. The load
  * balancer publishes its address in a seed file. The backends read that file, join the cluster and announce one
- * application.
+ * application. {@link DemoJobs} adds a second application.
  */
 public final class Demo implements RunningRole {
     private static final int ANY_PORT = 0;
@@ -132,6 +133,9 @@ public final class Demo implements RunningRole {
             parts.add(Backend.start(load(backend, name, Role.BACKEND)));
         }
         awaitRouted(loadBalancer);
+        DemoJobs jobs = new DemoJobs();
+        parts.add(jobs);
+        jobs.start(loadBalancer.feature(LeaseService.class).orElseThrow(), url());
         adminUrl = loadBalancer
                 .feature(ConsoleFeature.class)
                 .flatMap(ConsoleFeature::operatorLink)
@@ -188,9 +192,11 @@ public final class Demo implements RunningRole {
                     try       for i in 1 2 3 4; do curl -s %1$s; done
                     console   %2$s
                     break it  curl %3$s
+                    drf       curl %1$sjobs/render   or jobs/report
 
                   The demo sends a few requests of its own. Crash one of the two applications,
-                  and see whether a request fails. Ctrl-C ends the demo.
+                  and see whether a request fails. Random jobs go to three servers of different
+                  shapes; open "jobs" in the console to see their shares. Ctrl-C ends the demo.
 
                 """.formatted(url(), adminUrl, url().resolve(DemoApplication.CRASH_PATH)));
         out.flush();

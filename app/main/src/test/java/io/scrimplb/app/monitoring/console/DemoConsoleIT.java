@@ -27,6 +27,10 @@ class DemoConsoleIT {
 
             browser.open(link.group(1));
             browser.awaitText("footer", "You are console (operator)");
+
+            browser.open(link.group(2) + "#/apps/jobs");
+            browser.awaitText("#endpoints", "8-cores-2-GB");
+            browser.awaitText("#endpoints", "Share");
         }
     }
 }

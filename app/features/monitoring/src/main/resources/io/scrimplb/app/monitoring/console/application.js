@@ -57,7 +57,7 @@ function endpointState(endpoint, { protocol, problems = [] }) {
       held: ['waiting', `Held${since}: its requests wait for a restart`],
       waiting: ['paused', `Out of use${since}: another version serves`],
       leaving: ['paused', 'Its machine is shutting down'],
-      unchecked: ['waiting', 'Waiting for its first health check'],
+      unchecked: ['waiting', 'Has not passed a health check yet'],
     }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`]
   );
 }
@@ -82,6 +82,8 @@ function Endpoints({ application }) {
   const { name, endpoints } = application;
   const canChange = useCanChange();
   const several = endpoints.length > 1;
+  const rate = one => one['requests-per-second'] ?? 0;
+  const total = endpoints.reduce((sum, one) => sum + rate(one), 0);
   const buttons = one => html`
     ${several && html`<button type="button" aria-label="Weight of ${one.label}" onClick=${() => actions.weigh(name, one)}>Weight…</button>`}
     <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.label}" onClick=${() => (isOut(one) ? actions.enable : actions.drain)(name, one)}>
@@ -101,6 +103,7 @@ function Endpoints({ application }) {
         ],
         ['Now', one => load(one, unitOf(application))],
         endpoints.some(one => one.version) && ['Version', one => one.version],
+        several && total > 0 && ['Share', one => percent(rate(one) / total), 'number'],
         several && ['Weight', one => one.weight, 'number'],
         canChange && ['Actions', buttons, 'actions'],
       ]} />
