@@ -50,6 +50,7 @@ public record EndpointTlsContexts(EndpointTlsSpec trust, SslContext any, SslCont
                 .trustManager(judge)
                 .endpointIdentificationAlgorithm(trust.insecure() ? null : "HTTPS")
                 .sessionCacheSize(MAX_SESSIONS);
-        return TlsParameters.apply(builder, engine, List.of(protocols)).build();
+        return TlsParameters.applyForEndpoints(builder, engine, List.of(protocols))
+                .build();
     }
 }

@@ -8,11 +8,12 @@ import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * The fixed protocol versions, cipher suites and key exchange groups of every TLS connection. They follow Mozilla's
- * "intermediate" configuration, version 5.7, but omit finite-field Diffie-Hellman. All the suites provide authenticated
- * encryption and forward secrecy.
+ * The fixed protocol versions, cipher suites and key exchange groups of every TLS connection. Towards clients, they follow
+ * Mozilla's "intermediate" configuration, version 5.7, but omit finite-field Diffie-Hellman. All those suites provide
+ * authenticated encryption and forward secrecy. Endpoints are also offered older ones.
  */
 final class TlsParameters {
     private static final String[] VERSIONS = {"TLSv1.3", "TLSv1.2"};
@@ -31,6 +32,17 @@ final class TlsParameters {
             "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
             "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
             "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
+
+    /** Further suites that both nginx and Caddy offer to endpoints. Printers, routers and the like may have no others. */
+    private static final List<String> OLD_SUITES = List.of(
+            "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
+            "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+            "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
+            "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
+            "TLS_RSA_WITH_AES_128_GCM_SHA256",
+            "TLS_RSA_WITH_AES_256_GCM_SHA384",
+            "TLS_RSA_WITH_AES_128_CBC_SHA",
+            "TLS_RSA_WITH_AES_256_CBC_SHA");
 
     /** TLS 1.2 suites for certificates with an elliptic curve (RFC 5289, 3.2; RFC 7905, 2). */
     static final List<Integer> ECDSA_SUITES = List.of(0xc02b, 0xc02c, 0xcca9);
@@ -63,6 +75,19 @@ final class TlsParameters {
             context.option(OpenSslContextOption.GROUPS, GROUPS);
             // Disable delegated handshake tasks. They would run on the same thread anyway, and only add overhead.
             context.option(OpenSslContextOption.USE_TASKS, false);
+        }
+        return context;
+    }
+
+    /** Like {@link #apply}, but also offers what old endpoints need, with the lowest preference. */
+    static SslContextBuilder applyForEndpoints(SslContextBuilder context, TlsLibrary engine, List<String> protocols) {
+        List<String> suites =
+                Stream.concat(CIPHER_SUITES.stream(), OLD_SUITES.stream()).toList();
+        apply(context, engine, protocols).ciphers(suites, SupportedCipherSuiteFilter.INSTANCE);
+        if (engine == TlsLibrary.OPENSSL) {
+            String[] groups =
+                    Stream.concat(Stream.of(GROUPS), Stream.of("secp521r1")).toArray(String[]::new);
+            context.option(OpenSslContextOption.GROUPS, groups);
         }
         return context;
     }

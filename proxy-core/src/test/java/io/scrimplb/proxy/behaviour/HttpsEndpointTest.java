@@ -20,8 +20,13 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
+import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -288,5 +294,46 @@ final class HttpsEndpointTest {
         var client = proxy.client();
         client.send("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: " + text.length() + "\r\n\r\n" + text);
         assertThat(client.response("POST").text()).isEqualTo(text);
+    }
+
+    @EveryEngine
+    void anOldDeviceIsReachedWithAnySuiteThatNginxAndCaddyOffer(TlsEngine engine) throws Exception {
+        CertificateSpec rsa = AUTHORITY.rsa("device.example");
+        EndpointTlsSpec insecure = new EndpointTlsSpec(List.of(), Optional.empty(), true);
+        proxy.by(engine).start(SpecBuilder.web());
+        for (String suite : List.of(
+                "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+                "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
+                "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
+                "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
+                "TLS_RSA_WITH_AES_128_GCM_SHA256",
+                "TLS_RSA_WITH_AES_256_GCM_SHA384",
+                "TLS_RSA_WITH_AES_128_CBC_SHA",
+                "TLS_RSA_WITH_AES_256_CBC_SHA")) {
+            try (var device = (SSLServerSocket) AUTHORITY
+                    .server(suite.contains("ECDSA") ? NAMED : rsa)
+                    .getServerSocketFactory()
+                    .createServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+                // Recent JDKs have disabled the suites without ECDHE.
+                if (List.of(device.getEnabledCipherSuites()).contains(suite)) {
+                    device.setEnabledProtocols(new String[] {"TLSv1.2"});
+                    device.setEnabledCipherSuites(new String[] {suite});
+                    new Thread(() -> answerOnce(device), "device").start();
+                    proxy.swap(spec((InetSocketAddress) device.getLocalSocketAddress(), insecure));
+
+                    assertThat(get().status()).as(suite).isEqualTo(204);
+                }
+            }
+        }
+    }
+
+    private static void answerOnce(SSLServerSocket device) {
+        try (Socket socket = device.accept()) {
+            var lines = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII));
+            lines.lines().takeWhile(line -> !line.isEmpty()).forEach(line -> {});
+            socket.getOutputStream().write("HTTP/1.1 204 No Content\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        } catch (IOException e) {
+            // The client gets 502, which fails the test.
+        }
     }
 }
