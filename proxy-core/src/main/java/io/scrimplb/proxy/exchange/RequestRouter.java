@@ -104,11 +104,24 @@ final class RequestRouter {
      * the whole host. Challenges go to the route for {@code /} instead, unless they have a dedicated route.
      */
     private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
-        Route found = routes.match(head, path);
+        Route found = matchBeforeParameter(head, path, routes);
         return RequestPath.isWithin(path, AcmeChallengeFilter.PATH, false)
                         && found == routes.match(head, "/.well-known")
                 ? routes.match(head, "/")
                 : found;
+    }
+
+    /**
+     * Gives {@code /shop;jsessionid=1} to the route for {@code /shop}, as servlet containers need it. Other applications see
+     * a name beside {@code /shop}, so this is done only if it avoids no protection of the enclosing route.
+     */
+    private static @Nullable Route matchBeforeParameter(RequestHead head, String path, RouteTable routes) {
+        Route literal = routes.match(head, path);
+        int semicolon = path.indexOf(';');
+        if (semicolon < 0 || (literal != null && literal.hasProtection())) {
+            return literal;
+        }
+        return routes.match(head, path.substring(0, semicolon));
     }
 
     private static @Nullable Route applicationOf(@Nullable Route found) {

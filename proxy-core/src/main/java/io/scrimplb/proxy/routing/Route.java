@@ -25,6 +25,11 @@ public record Route(@Nullable FilterChain filters, Upstream upstream, RequestCou
         return filters != null && filters.decidesAccess();
     }
 
+    /** Returns whether the route keeps some clients from some or all of its paths. */
+    public boolean hasProtection() {
+        return upstream == Upstream.NOBODY || decidesAccess() || (filters != null && filters.protectsSomePaths());
+    }
+
     /** Returns a copy that is exempt from the HTTPS redirect. */
     public Route asPlain() {
         return new Route(filters, upstream, counters, true);

@@ -207,6 +207,39 @@ class ProtectedPathsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
+        only.test   | /shop;jsessionid=A1      | 200
+        only.test   | /shop;jsessionid=A1/cart | 200
+        only.test   | /shop/cart;jsessionid=A1 | 200
+        only.test   | /shops;jsessionid=A1     | 404
+        only.test   | /shop%3Bx                | 400
+        only.test   | /shop;x/..;/admin        | 400
+        only.test   | /shop;%2F..%2Fadmin      | 400
+        beside.test | /shop;jsessionid=A1      | 200
+        beside.test | /shop;x/admin            | 400
+        beside.test | /shop/admin;x            | 403
+        beside.test | /shop;x/ADMIN            | 400
+        closed.test | /shop;jsessionid=A1      | 400
+        """)
+    void aParameterAfterAPrefixBelongsToItsRouteUnlessThatAvoidsProtection(String host, String sent, int status)
+            throws IOException {
+        HttpEndpoint home = proxy.with(HttpEndpoint.start(exchange -> exchange.send(200, "home")));
+        proxy.start(SpecBuilder.web()
+                .upstream(application("home", home))
+                .upstream(application("shop", endpoint))
+                .upstream(application("closed", endpoint, NOBODY))
+                .route("only.test", "/shop", "shop")
+                .route("beside.test", "/", "home")
+                .route("beside.test", "/shop", "shop")
+                .route("beside.test", "/shop/admin", "closed")
+                .route("closed.test", "/", "closed")
+                .route("closed.test", "/shop", "shop"));
+
+        assertThat(proxy.client().get(host, sent).status()).isEqualTo(status);
+        assertThat(received).isEqualTo(status == 200 ? List.of(sent) : List.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
         when exact=/secret.txt | /secret.txt::$DATA       | 403
         when suffixes=.txt     | /secret.txt::$DATA       | 403
         when suffixes=.txt     | /secret.txt%253A:%24data | 403

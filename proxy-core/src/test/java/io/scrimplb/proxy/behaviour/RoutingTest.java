@@ -171,7 +171,7 @@ class RoutingTest {
                 "/api/..%c0%afother",
                 "/api/%e0%80%ae./other",
                 "/api/..%20/other",
-                "/api;x/y",
+                "/api;x/..;/other",
                 "/;/api/y",
                 "/;x=1/api/y",
                 "/%2fapi/y",
