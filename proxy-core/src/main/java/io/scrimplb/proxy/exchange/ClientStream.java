@@ -41,6 +41,11 @@ public interface ClientStream {
      */
     void advance();
 
+    /** Returns how much longer the request must wait before it is filtered and forwarded. Zero or less means not at all. */
+    default long startDelayNanos() {
+        return 0;
+    }
+
     /** Returns the endpoint connections reserved for this client connection, or null if there are none. */
     default @Nullable BoundConnections bound() {
         return null;

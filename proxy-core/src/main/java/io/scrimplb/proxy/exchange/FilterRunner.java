@@ -37,6 +37,7 @@ import java.util.ArrayList;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -114,6 +115,13 @@ final class FilterRunner extends ParsedRequest {
     boolean begin() {
         if (resources.context().routesExpired(loop.now())) {
             var unused = suspend(() -> {});
+            return false;
+        }
+        long delayNanos = stream().startDelayNanos();
+        if (delayNanos > 0) {
+            HeldRequest waiting = suspend(() -> {});
+            var unused =
+                    loop.executor().schedule(() -> waiting.resume(passing -> null), delayNanos, TimeUnit.NANOSECONDS);
             return false;
         }
         return finish(mayBegin());

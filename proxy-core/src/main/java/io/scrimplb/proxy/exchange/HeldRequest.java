@@ -72,7 +72,7 @@ final class HeldRequest implements SuspendedRequest {
 
     /**
      * Returns true if the request was suspended before any filter ran. This happens when the routing table is out of
-     * date.
+     * date, or the request {@linkplain ClientStream#startDelayNanos must wait}.
      */
     boolean awaitsRoutes() {
         return chain == null;

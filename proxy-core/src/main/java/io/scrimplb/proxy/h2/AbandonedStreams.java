@@ -6,18 +6,18 @@ import java.net.InetAddress;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Counts the streams that each client abandons before a response, across all its connections. Without this, a client
- * could evade the {@link AbuseGuard} by reconnecting every hundred requests. Confined to one event loop.
+ * Detects a flood of streams that end before their response, across all connections of a client. Such a flood costs
+ * processor time even if no request is forwarded. Confined to one event loop.
  */
-public final class AbandonedStreams {
-    /** Number of streams that a client may abandon in a burst. It is four times the stream limit of one connection. */
-    static final int BURST = 4 * H2Limits.MAX_STREAMS;
+final class AbandonedStreams {
+    /** Number of streams that a client may drop with their connections in a burst. It is four times the stream limit. */
+    private static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
-    /**
-     * Disconnecting within a second of opening a stream, without waiting for the response, is a sign of abuse. Giving
-     * up after a longer wait is normal.
-     */
-    public static final long HARMLESS_AGE_NANOS = 1_000_000_000L;
+    /** Number of streams that a client may cancel at once. A browser could do that only after a long network stall. */
+    private static final int CANCELLED_BURST = 16 * H2Limits.MAX_STREAMS;
+
+    /** Cancelling all streams of a connection in every frame of a 30 Hz display is still no flood. */
+    private static final long CANCELLED_INTERVAL_NANOS = 1_000_000_000L / (30 * H2Limits.MAX_STREAMS);
 
     /**
      * The more streams a client abandons, the longer it stays blocked. This cap ends the block at most one minute after
@@ -30,15 +30,23 @@ public final class AbandonedStreams {
     /** Number of clients tracked. Beyond this, the clients with the lowest counts are evicted. */
     private static final int CLIENTS = 1_024;
 
-    private final TokenBuckets buckets = new TokenBuckets(CLIENTS, System.nanoTime());
+    private final TokenBuckets dropped = new TokenBuckets(CLIENTS, System.nanoTime());
+    private final TokenBuckets cancelled = new TokenBuckets(CLIENTS, System.nanoTime());
     private final long salt = ThreadLocalRandom.current().nextLong() | 1;
 
-    public void add(InetAddress client, long nowNanos) {
-        buckets.take(key(client), INTERVAL_NANOS, MAX_DEBT, nowNanos);
+    /** @param byReset true if only the stream has ended, false if it was dropped with its connection */
+    void add(InetAddress client, boolean byReset, long nowNanos) {
+        if (byReset) {
+            cancelled.take(key(client), CANCELLED_INTERVAL_NANOS, 2 * CANCELLED_BURST, nowNanos);
+        } else {
+            dropped.take(key(client), INTERVAL_NANOS, MAX_DEBT, nowNanos);
+        }
     }
 
-    public boolean areTooMany(InetAddress client, long nowNanos) {
-        return buckets.peek(key(client), INTERVAL_NANOS, BURST, nowNanos) > 0;
+    boolean areTooMany(InetAddress client, long nowNanos) {
+        long key = key(client);
+        return dropped.peek(key, INTERVAL_NANOS, BURST, nowNanos) > 0
+                || cancelled.peek(key, CANCELLED_INTERVAL_NANOS, CANCELLED_BURST, nowNanos) > 0;
     }
 
     /**

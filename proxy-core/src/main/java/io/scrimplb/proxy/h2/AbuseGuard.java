@@ -12,11 +12,8 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
  */
 final class AbuseGuard {
     /**
-     * The allowed burst of stream resets. Resets count whether the peer sends them (Rapid Reset, CVE-2023-44487) or
-     * provokes them (MadeYouReset, CVE-2025-8671).
-     *
-     * <p>Browsers stay well below the limit: leaving a page cancels a few dozen requests. Each successful stream earns
-     * the peer one more reset.
+     * The allowed burst of stream resets that the peer provokes (MadeYouReset, CVE-2025-8671) or sends for closed streams.
+     * Each successful stream earns the peer one more. For resets of open streams, see {@link Cancellations}.
      */
     static final int RESETS = 200;
 
@@ -25,12 +22,6 @@ final class AbuseGuard {
      * attack.
      */
     static final int RESETS_PER_SECOND = 100;
-
-    /**
-     * Streams older than this may be cancelled without penalty. An attacker who waits this long is harmless: with 128
-     * concurrent streams, it can cancel only 512 per second.
-     */
-    static final long HARMLESS_AGE_NANOS = 250_000_000L;
 
     /** Allowed burst of useless frames. This limits floods such as CVE-2019-9511 to 9518. */
     static final int USELESS_FRAMES = 1000;

@@ -38,6 +38,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     private final ListenerHandle listener;
     private final @Nullable TlsSession tls;
     private final Preface preface;
+    private final Cancellations cancellations;
     private final ConnectionDeadlines deadlines = new ConnectionDeadlines();
     private final GracefulShutdown shutdown = new GracefulShutdown();
     private final GoAwayTiming timing = new GoAwayTiming();
@@ -62,12 +63,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     /** Input that waits for its turn in {@link FairReads}. */
     private @Nullable ByteBuf deferred;
-
-    /**
-     * A score for telling a legitimate client from an attacker behind the same IP address. It rises with each answered
-     * request and falls with each quickly cancelled one.
-     */
-    private long usefulness;
 
     /**
      * Number of streams that the client has opened. It cannot be derived from the stream IDs, because a client may skip
@@ -95,6 +90,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         this.listener = listener;
         this.tls = tls;
         this.preface = preface;
+        this.cancellations = new Cancellations(h2);
         this.mayBeReset = tls == null;
     }
 
@@ -258,8 +254,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         if (known != null) {
             h2().loop().memory().charge(fields.length);
             known.trailers(fields);
-        } else if (usefulness <= 0
-                && h2().abandoned().areTooMany(peer().inet(), h2().loop().now())) {
+        } else if (cancellations.isFlood(peer())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
             // The client has opened too many streams, perhaps before receiving our SETTINGS. Refuse this stream
@@ -285,10 +280,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     void resetByPeer(@Nullable H2ClientStream stream, long errorCode) throws Http2Exception {
-        if (stream == null || !stream.mayBeCancelled()) {
+        if (stream == null) {
             codec().guard().reset(h2().loop().now());
-        }
-        if (stream != null) {
+        } else {
+            // A browser sends control frames for each request, also for one that it cancels.
+            codec().guard().forwarded();
             stream.resetByClient();
         }
     }
@@ -364,20 +360,15 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public void answered() {
-        usefulness++;
+        cancellations.answered();
         if (drains() && timing.precedesResponse(codec().connection().numActiveStreams())) {
             beginShutdown();
         }
     }
 
-    /**
-     * Records that the client cancelled a new stream without waiting for a response. A client that cancels too many
-     * streams is disconnected. Trusted proxies are exempt because they carry many clients.
-     */
-    void abandoned() {
-        if (--usefulness < 0 && !snapshot().trusted(listener).contains(peer().inet())) {
-            h2().abandoned().add(peer().inet(), h2().loop().now());
-        }
+    @Override
+    public Cancellations cancellations() {
+        return cancellations;
     }
 
     GoAwayTiming timing() {

@@ -255,14 +255,6 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
     }
 
-    /**
-     * Returns whether the client may reset this stream without the reset counting as abuse. That is the case once the
-     * response has started or the stream is old enough.
-     */
-    boolean mayBeCancelled() {
-        return stream.isHeadersSent() || now() - begunNanos >= AbuseGuard.HARMLESS_AGE_NANOS;
-    }
-
     private void endUnwanted() {
         if (unwanted.over(now())) {
             connection.codec().reset(stream, Http2Error.NO_ERROR);
@@ -304,9 +296,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
                 connection.allowPause(pause);
             }
         }
-        long patience = reset ? AbuseGuard.HARMLESS_AGE_NANOS : AbandonedStreams.HARMLESS_AGE_NANOS;
-        if (!stream.isHeadersSent() && now() - begunNanos < patience) {
-            connection.abandoned();
+        if (!stream.isHeadersSent()) {
+            endedUnanswered(reset);
         }
         Exchange current = exchange;
         UpgradedStream through = upgrade;

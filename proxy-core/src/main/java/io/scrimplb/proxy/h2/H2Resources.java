@@ -57,7 +57,7 @@ public final class H2Resources {
         return exchangePool;
     }
 
-    public AbandonedStreams abandoned() {
+    AbandonedStreams abandoned() {
         return abandoned;
     }
 

@@ -35,6 +35,8 @@ public abstract class MultiplexedStream implements ClientStream {
 
         ClientPeer peer();
 
+        Cancellations cancellations();
+
         /** Called when a stream is about to send the head of an application's response. */
         void answered();
 
@@ -56,6 +58,7 @@ public abstract class MultiplexedStream implements ClientStream {
 
     private final Connection connection;
     private final boolean http3;
+    private final long startNanos;
     private final StallTimer finish = new StallTimer();
 
     /**
@@ -69,6 +72,7 @@ public abstract class MultiplexedStream implements ClientStream {
         this.resources = resources;
         this.http3 = http3;
         this.begunNanos = resources.loop().now();
+        this.startNanos = connection.cancellations().startNanos(begunNanos);
     }
 
     /**
@@ -88,6 +92,11 @@ public abstract class MultiplexedStream implements ClientStream {
     }
 
     // ---- The request
+
+    @Override
+    public long startDelayNanos() {
+        return startNanos - now();
+    }
 
     /**
      * Parses a request head in the HTTP/1.1 form produced by {@link RequestTranslator}. For an invalid head, sends an
@@ -167,6 +176,11 @@ public abstract class MultiplexedStream implements ClientStream {
     }
 
     // ---- The end
+
+    /** @param cancelled true if only the stream has ended, false if it was dropped with its connection */
+    protected final void endedUnanswered(boolean cancelled) {
+        connection.cancellations().unanswered(peer(), listener(), now() - startNanos, cancelled);
+    }
 
     @Override
     public void exchangeEnded(boolean requestRead) {

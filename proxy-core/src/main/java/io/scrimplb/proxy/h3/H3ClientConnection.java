@@ -22,6 +22,7 @@ import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.h2.Cancellations;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
 import io.scrimplb.proxy.h2.MultiplexedStream;
@@ -124,6 +125,7 @@ final class H3ClientConnection extends SweepableHandler
     private final ProvedAddresses addresses;
     private final Runnable proved;
     private final QuicProgress progress;
+    private final Cancellations cancellations;
     private final GoAwayTiming timing = new GoAwayTiming();
     private final List<H3ClientStream> streams = new ArrayList<>();
 
@@ -145,12 +147,6 @@ final class H3ClientConnection extends SweepableHandler
 
     private long updatedNanos;
 
-    /**
-     * The number of answered requests minus the number that the client abandoned. When we disconnect an IP address for
-     * abandoning too many, connections with a positive value are spared as legitimate.
-     */
-    private long usefulness;
-
     /** Whether the client has changed its address or port during a request. */
     private boolean interrupted;
 
@@ -170,6 +166,7 @@ final class H3ClientConnection extends SweepableHandler
         this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
         this.addresses = addresses;
         this.proved = proved;
+        this.cancellations = new Cancellations(resources);
         this.progress = new QuicProgress(loop.now());
         this.idleSinceNanos = loop.now();
     }
@@ -271,7 +268,7 @@ final class H3ClientConnection extends SweepableHandler
             // contain streams that the client has cancelled without our noticing. Close them.
             eachStream(H3ClientStream::endIfCancelled);
         }
-        if (usefulness <= 0 && resources.abandoned().areTooMany(peer.inet(), loop.now())) {
+        if (cancellations.isFlood(peer)) {
             closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
         }
         boolean throttled = streams.size() >= H2Limits.THROTTLED_STREAMS
@@ -312,21 +309,19 @@ final class H3ClientConnection extends SweepableHandler
 
     @Override
     public void answered() {
-        usefulness++;
+        cancellations.answered();
         if (port.drains() && timing.precedesResponse(streams.size())) {
             beginShutdown();
         }
     }
 
-    /**
-     * Records that the client opened a stream and soon cancelled it without waiting for a response. A client that does
-     * this too often is disconnected. If the client is a trusted proxy, it is exempt, because its connection carries
-     * the requests of many users.
-     */
-    void abandoned() {
-        if (--usefulness < 0 && !context().snapshot().trusted(listener()).contains(peer.inet())) {
-            resources.abandoned().add(peer.inet(), loop.now());
-        }
+    @Override
+    public Cancellations cancellations() {
+        return cancellations;
+    }
+
+    boolean isClosed() {
+        return closed || !channel.isActive();
     }
 
     void streamClosed(H3ClientStream stream) {

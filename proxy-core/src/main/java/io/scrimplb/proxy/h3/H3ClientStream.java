@@ -20,7 +20,6 @@ import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
-import io.scrimplb.proxy.h2.AbandonedStreams;
 import io.scrimplb.proxy.h2.FieldSection;
 import io.scrimplb.proxy.h2.Grpc;
 import io.scrimplb.proxy.h2.MultiplexedStream;
@@ -259,8 +258,8 @@ final class H3ClientStream extends MultiplexedStream {
         }
         closed = true;
         connection.streamClosed(this);
-        if (!responded && now() - begunNanos < AbandonedStreams.HARMLESS_AGE_NANOS) {
-            connection.abandoned();
+        if (!responded) {
+            endedUnanswered(!connection.isClosed());
         }
         output.close(code);
         input.forwardTo(null);

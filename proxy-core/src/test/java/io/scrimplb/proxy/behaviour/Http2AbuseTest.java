@@ -115,7 +115,7 @@ class Http2AbuseTest {
     @Test
     void cve202344487RapidResetEndsTheConnection() throws Exception {
         boolean taken = true;
-        for (int i = 0; i < FLOOD && taken; i++) {
+        for (int i = 0; i < 10 * FLOOD && taken; i++) {
             int stream = attacker.newStream();
             taken = attacker.sendAsFarAsTaken(
                     H2Frame.headers(stream, true, get("/held")), H2Frame.reset(stream, H2Frame.CANCEL));
@@ -180,6 +180,48 @@ class Http2AbuseTest {
         }
 
         assertThat(attacker.fetch("a.test", "/").text()).isEqualTo("fine");
+    }
+
+    /** Some browsers widen the window of each new stream. */
+    @Test
+    void fastScrollingLosesNoOtherRequest() throws Exception {
+        int waiting = attacker.get("a.test", "/held");
+        for (int round = 0; round < 50; round++) {
+            List<Integer> pictures = new ArrayList<>();
+            for (int i = 0; i < 17; i++) {
+                pictures.add(attacker.get("a.test", "/held"));
+                attacker.send(H2Frame.windowUpdate(pictures.get(i), 1), H2Frame.windowUpdate(0, 1));
+            }
+            attacker.stillServes();
+            for (int picture : pictures) {
+                attacker.send(H2Frame.reset(picture, H2Frame.CANCEL));
+            }
+        }
+        release.countDown();
+
+        assertThat(attacker.response(waiting).text()).isEqualTo("fine");
+        assertThat(attacker.fetch("a.test", "/").text()).isEqualTo("fine");
+    }
+
+    @Test
+    void cancelledRequestsLeaveOnlyLimitedWorkAndALaterUploadSurvives() throws Exception {
+        AtomicInteger begun = new AtomicInteger();
+        RequestFilter counts = request -> {
+            begun.incrementAndGet();
+            return null;
+        };
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).filters(counts).revision(2));
+        long start = System.nanoTime();
+
+        for (int i = 0; i < 900; i++) {
+            attacker.send(H2Frame.reset(attacker.get("a.test", "/held"), H2Frame.CANCEL));
+        }
+        int upload = attacker.begin("POST", "a.test", "/");
+        attacker.send(H2Frame.data(upload, true, (byte) 1));
+
+        assertThat(attacker.response(upload).text()).isEqualTo("fine");
+        long quarterSeconds = 1 + (System.nanoTime() - start) / 250_000_000;
+        assertThat((long) begun.get()).isLessThanOrEqualTo(128 * (1 + quarterSeconds));
     }
 
     @Test
