@@ -554,8 +554,8 @@ public final class Exchange {
         facts.responseEdits.dropReserved(head.lines);
         facts.responseEdits.selectStatus(head.status);
         search.setCookie(head, facts.responseEdits);
-        if (facts.httpsLocation != null && facts.httpsLocation.mayChange(head, facts.responseEdits)) {
-            facts.pipeline(resources).add(facts.httpsLocation);
+        if (facts.location.mayChange(head, facts.responseEdits, search.attempt().endpoint())) {
+            facts.pipeline(resources).add(facts.location);
         }
         responded(head.status);
         if (head.lines.contentLength == HeaderLines.NO_LENGTH) {

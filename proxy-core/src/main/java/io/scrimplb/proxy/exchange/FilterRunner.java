@@ -192,11 +192,8 @@ final class FilterRunner extends ParsedRequest {
             LocalReply refusal = known.lastSteps.get(i).apply(this);
             reply = reply == null ? refusal : reply;
         }
-        if (passed && isHttps()) {
-            if (known.httpsLocation == null) {
-                known.httpsLocation = new HttpsLocation();
-            }
-            known.httpsLocation.remember(head());
+        if (passed) {
+            known.location.remember(head(), isHttps(), known.rewritten);
         }
         return passed && reply == null;
     }

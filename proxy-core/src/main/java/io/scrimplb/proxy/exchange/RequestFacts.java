@@ -87,9 +87,7 @@ public final class RequestFacts {
     @Nullable
     List<RequestFilter> lastSteps;
 
-    /** Created for the first HTTPS request, and then reused. */
-    @Nullable
-    HttpsLocation httpsLocation;
+    final PublicLocation location = new PublicLocation();
 
     /** Selects the requests that are written to the access log. Set by filters. */
     LogFilter logged = LogFilter.ALL;
@@ -179,9 +177,7 @@ public final class RequestFacts {
             stages.close();
             stages = null;
         }
-        if (httpsLocation != null) {
-            httpsLocation.clear();
-        }
+        location.clear();
         lastSteps = null;
         responder = null;
         user = null;

@@ -127,7 +127,8 @@ public final class RewrittenTarget implements ResponseStage {
         }
     }
 
-    private String location(String sent) {
+    /** Returns the URL for the client, given one that the application has sent. */
+    public String location(String sent) {
         Matcher url = URL.matcher(sent);
         if (!url.matches() || (url.group(1) == null && url.group(3) == null)) {
             return sent;

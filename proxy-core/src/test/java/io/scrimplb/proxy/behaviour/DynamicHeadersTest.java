@@ -193,4 +193,32 @@ class DynamicHeadersTest {
         assertThat(get("/app/a", HTTPS, "X-Status: 301", sent).all("Location"))
                 .containsExactly("http://a.test/app/own");
     }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+        http://127.0.0.1:PORT/login?a#b,  ://a.test:81/app/login?a#b
+        https://127.0.0.1:PORT/login,     ://a.test:81/app/login
+        http://LOCALHOST:PORT,            ://a.test:81/app/
+        http://127.0.0.1:1/callback,
+        http://127.0.0.1/login,
+        http://192.0.2.1:PORT/login,
+        http://127.0.0.1:PORT@evil.test/,
+        """)
+    void theAddressOfTheEndpointInARedirectBecomesThePublicOne(String template, String changed) throws IOException {
+        start(new RewriteSpec(List.of("/app"), false, "/", ""));
+        String sent = template.replace("PORT", "" + endpoint.address().getPort());
+
+        for (String scheme : List.of("http", "https")) {
+            MessageHead head = proxy.client()
+                    .get(
+                            "a.test:81",
+                            "/app/a",
+                            "X-Status: 302",
+                            "X-Send: Location: " + sent,
+                            "X-Forwarded-Proto: " + scheme)
+                    .head();
+
+            assertThat(head.all("Location")).containsExactly(changed == null ? sent : scheme + changed);
+        }
+    }
 }

@@ -1,27 +1,38 @@
 package io.scrimplb.proxy.exchange;
 
+import io.netty.util.NetUtil;
+import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.filter.ResponseStage;
+import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a client on HTTPS when an application that is unaware of TLS redirects it to {@code http://} on the same host.
+ * Corrects the redirects of an application that is unaware of the proxy. The endpoint's own address is replaced by the
+ * public one, and a client stays on HTTPS when it is sent to {@code http://} on the same host.
  * Instances are reused, so that other responses cost no allocation. Confined to one event loop.
  */
-final class HttpsLocation implements ResponseStage {
+final class PublicLocation implements ResponseStage {
     /** The longest DNS name, followed by a colon and a port. */
     private static final int MAX_AUTHORITY_BYTES = 260;
 
-    /** The authority, the path with its query, and the fragment. */
-    private static final Pattern HTTP_URL = Pattern.compile("(?is)http://([^/?#]*+)([^#]*+)(.*)");
+    /** The scheme, the authority, the path with its query, and the fragment. */
+    private static final Pattern URL = Pattern.compile("(?is)(https?)://([^/?#]*+)([^#]*+)(.*)");
 
+    private @Nullable RewrittenTarget rewritten;
+    private @Nullable InetSocketAddress endpoint;
+    private boolean https;
     private byte[] authority = {};
     private int authorityLength;
     private int hostLength;
@@ -31,8 +42,10 @@ final class HttpsLocation implements ResponseStage {
 
     private boolean isGetOrHead;
 
-    /** Records the URL of a request that arrived over HTTPS. */
-    void remember(RequestHead head) {
+    /** Records the URL of a request. */
+    void remember(RequestHead head, boolean overHttps, @Nullable RewrittenTarget target) {
+        rewritten = target;
+        https = overHttps;
         int length = head.authorityEnd - head.authorityStart;
         if (length == 0 || length > MAX_AUTHORITY_BYTES) {
             return;
@@ -45,17 +58,19 @@ final class HttpsLocation implements ResponseStage {
         hostLength = head.hostEnd - head.authorityStart;
         isGetOrHead = head.methodIs("GET") || head.methodIs("HEAD");
         targetHash = 0;
-        for (int i = head.pathStart; i < head.targetEnd; i++) {
+        for (int i = head.pathStart; https && i < head.targetEnd; i++) {
             targetHash = 31 * targetHash + (head.bytes[i] & 0xff);
         }
     }
 
     void clear() {
         authorityLength = 0;
+        rewritten = null;
     }
 
     /** Returns whether a request was recorded, and its response has one {@code Location} that no filter replaces. */
-    boolean mayChange(ResponseHead head, HeaderEdits edits) {
+    boolean mayChange(ResponseHead head, HeaderEdits edits, @Nullable Endpoint from) {
+        endpoint = from == null ? null : from.address();
         HeaderLines lines = head.lines;
         int locations = 0;
         for (int i = 0; authorityLength > 0 && i < lines.count; i++) {
@@ -68,11 +83,37 @@ final class HttpsLocation implements ResponseStage {
 
     @Override
     public void onResponse(Response response) {
-        Matcher url = HTTP_URL.matcher(response.header("Location").orElse(""));
+        Matcher url = URL.matcher(response.header("Location").orElse(""));
         String requested = new String(authority, 0, authorityLength, StandardCharsets.ISO_8859_1);
-        if (url.matches() && isSameSite(url.group(1), requested) && !wouldLoop(response.status(), url.group(2))) {
-            response.edit(HeaderEdit.set("Location", "https://" + requested + url.group(2) + url.group(3)));
+        if (!url.matches()) {
+            return;
         }
+        boolean plain = url.group(1).equalsIgnoreCase("http");
+        String corrected = (https ? "https://" : "http://") + requested + url.group(3) + url.group(4);
+        if (isSameSite(url.group(2), requested) && https) {
+            if (plain && !wouldLoop(response.status(), url.group(3))) {
+                response.edit(HeaderEdit.set("Location", corrected));
+            }
+        } else if (!url.group(2).equalsIgnoreCase(requested) && isEndpoint(url.group(2), plain ? 80 : 443)) {
+            response.edit(HeaderEdit.set("Location", rewritten == null ? corrected : rewritten.location(corrected)));
+        }
+    }
+
+    /** An endpoint on this machine, or at the end of a tunnel, knows itself by a loopback address. */
+    private boolean isEndpoint(String named, int defaultPort) {
+        int colon = named.lastIndexOf(':');
+        boolean hasPort = colon > named.lastIndexOf(']');
+        String host = hasPort ? named.substring(0, colon) : named;
+        String port = hasPort ? named.substring(colon + 1) : Integer.toString(defaultPort);
+        InetAddress address = host.equalsIgnoreCase("localhost")
+                ? InetAddress.getLoopbackAddress()
+                : NetUtil.createInetAddressFromIpAddressString(host);
+        if (address == null || endpoint == null || !port.equals(Integer.toString(endpoint.getPort()))) {
+            return false;
+        }
+        InetAddress own = endpoint.getAddress();
+        return address.equals(own)
+                || (address.isLoopbackAddress() && (own.isLoopbackAddress() || TunnelAddress.is(own)));
     }
 
     /** Accepts port 80 and the port that the client used. Any other port may belong to a service without TLS. */
