@@ -65,6 +65,8 @@ final class Spool {
     private int maxTailBytes = MEMORY_BYTES;
 
     private @Nullable IOException writeFailure;
+    private boolean mayWrite = true;
+    private boolean retrying;
     private @Nullable IOException readFailure;
     private boolean closed;
 
@@ -109,8 +111,9 @@ final class Spool {
         return Unpooled.wrappedBuffer(new byte[capacity]).clear();
     }
 
+    /** While a failed write is retried, the spool stays full, because the data will probably return to the buffer. */
     boolean isFull() {
-        return tail.readableBytes() > maxTailBytes;
+        return retrying || tail.readableBytes() > maxTailBytes;
     }
 
     boolean isEmpty() {
@@ -133,12 +136,13 @@ final class Spool {
 
     /**
      * Starts moving data to the temporary file if the memory buffer is full. A failed write is not retried until
-     * {@code poll} has removed some data.
+     * {@code poll} has removed some data, or {@link #allowRetry} is called.
      */
     void spill() {
-        if (!isFull() || busyBytes > 0 || writeFailure != null || closed) {
+        if (!isFull() || busyBytes > 0 || !mayWrite || closed) {
             return;
         }
+        retrying = writeFailure != null;
         ByteBuf data = tail;
         tail = Unpooled.EMPTY_BUFFER;
         Callable<Long> write = () -> {
@@ -148,12 +152,21 @@ final class Spool {
             file.append(data);
             return file.size();
         };
-        runOnDisk(data.capacity(), write, size -> writePosition = size, cause -> {
+        Consumer<Long> done = size -> {
+            writePosition = size;
+            writeFailure = null;
+        };
+        runOnDisk(data.capacity(), write, done, cause -> {
             writeFailure = cause;
+            mayWrite = false;
             ByteBuf newer = tail;
             tail = data;
             add(newer.nioBuffer());
         });
+    }
+
+    void allowRetry() {
+        mayWrite = true;
     }
 
     /**
@@ -183,7 +196,7 @@ final class Spool {
             }
         }
         countMemory();
-        writeFailure = null;
+        allowRetry();
         return piece.nioBuffer();
     }
 
@@ -219,6 +232,7 @@ final class Spool {
 
     private void diskFinished() {
         busyBytes = 0;
+        retrying = false;
         countMemory();
         if (closed || readPosition == writePosition) {
             deleteFile();
