@@ -16,7 +16,8 @@ import java.util.Set;
  * client that holds the most loses first. Thread-safe.
  */
 public final class ResourceTotal {
-    private static final LocalReply EVICTED =
+    /** The reply to a request that has to make room for another client. */
+    public static final LocalReply EVICTED =
             new LocalReply(503, ErrorCause.OVERLOADED, "this client has too many transfers in progress", 5);
 
     private static final class Client {

@@ -37,6 +37,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     private final ByteBuffer header = ByteBuffer.allocate(FastCgiRecords.HEADER_BYTES);
 
     private @Nullable Channel server;
+    private PhpWorkers.@Nullable Request inPool;
 
     /** The number of request bytes that are still waiting to be written to the socket. */
     private int unsentBytes;
@@ -63,12 +64,16 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
         requestBody.setListener(this::sendBody);
         call.onClose(() -> {
             response.close();
+            if (inPool != null) {
+                inPool.close();
+            }
             if (!response.isComplete()) {
                 disconnect();
             }
         });
         php.connect(call, channel -> {
             server = channel;
+            inPool = php.enterPool(call, channel, this::retryStorage);
             channel.pipeline().addLast(this);
             channel.config().setAutoRead(true);
             send(beginning);
@@ -103,6 +108,7 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         ByteBuf in = (ByteBuf) message;
+        Objects.requireNonNull(inPool).stopWaiting();
         try {
             while (in.isReadable() && ctx.channel().isOpen()) {
                 read(in);
@@ -158,9 +164,17 @@ final class FastCgiExchange extends ChannelInboundHandlerAdapter {
         }
     }
 
+    private void retryStorage() {
+        response.allowRetry();
+        deliver();
+    }
+
     private void deliver() {
         response.deliver();
         reportMemory();
+        if (inPool != null) {
+            inPool.report(response.storedBytes(), response.lacksStorage());
+        }
         if (server != null && server.isOpen()) {
             server.config().setAutoRead(!response.isFull());
         }

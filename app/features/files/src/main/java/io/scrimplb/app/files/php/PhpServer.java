@@ -39,6 +39,7 @@ import java.net.UnixDomainSocketAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -64,6 +65,7 @@ public final class PhpServer {
     private final AllowedDirs allowed;
     private final DiskQueue disk;
     private final TemporaryFiles temporary;
+    private final PhpWorkers workers;
     private final ApplicationProblem ofConnection;
     private final ApplicationProblem ofUploads;
 
@@ -83,12 +85,14 @@ public final class PhpServer {
             AllowedDirs allowed,
             BooleanSupplier held,
             DiskQueue disk,
-            TemporaryFiles temporary) {
+            TemporaryFiles temporary,
+            PhpWorkers workers) {
         this.application = application;
         this.address = address;
         this.allowed = allowed;
         this.disk = disk;
         this.temporary = temporary;
+        this.workers = workers;
         this.limiter = new LogLimiter(log, "messages from the scripts of application " + application);
         this.ofConnection = new ApplicationProblem(application, held);
         this.ofUploads = new ApplicationProblem(application, held);
@@ -127,6 +131,11 @@ public final class PhpServer {
 
     Spool newSpool(LoopCall call, TemporaryFiles.Purpose purpose) {
         return new Spool(call, temporary, purpose);
+    }
+
+    /** The connection identifies the pool, because applications may name one pool in different ways. */
+    PhpWorkers.Request enterPool(LoopCall call, Channel connection, Runnable retryStorage) {
+        return workers.add(this, Objects.requireNonNullElse(connection.remoteAddress(), address), call, retryStorage);
     }
 
     void refuseLargeBody(LoopCall call) {

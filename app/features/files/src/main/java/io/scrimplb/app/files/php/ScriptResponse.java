@@ -121,6 +121,22 @@ final class ScriptResponse {
         return output == Output.OPEN && body.isFull();
     }
 
+    /** Returns whether the script has to wait for its client, because no more of its output can be stored. */
+    boolean lacksStorage() {
+        return output == Output.OPEN
+                && !body.isEmpty()
+                && (body.writeFailure() != null || body.fileBytes() >= MAX_FILE_BYTES);
+    }
+
+    /** Lets the next {@link #deliver} try the storage again. */
+    void allowRetry() {
+        body.allowRetry();
+    }
+
+    long storedBytes() {
+        return body.fileBytes() + body.memoryBytes();
+    }
+
     /** Returns whether the file server has taken over the response because the script sent {@code X-Accel-Redirect}. */
     boolean isRedirected() {
         return redirected;

@@ -3,6 +3,7 @@ package io.scrimplb.app.files.server;
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
+import io.scrimplb.app.files.php.PhpWorkers;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.routing.local.DirectoryServer;
 import io.scrimplb.app.routing.local.DirectoryServers;
@@ -25,6 +26,7 @@ public final class FileServers implements DirectoryServers {
     private static final Logger log = LoggerFactory.getLogger(FileServers.class);
 
     private final TemporaryFiles temporary;
+    private final PhpWorkers workers = new PhpWorkers();
     private final FileCache cache = new FileCache();
     private final ResponseLimits limits = new ResponseLimits();
 
@@ -38,7 +40,8 @@ public final class FileServers implements DirectoryServers {
         DiskQueue disk = new DiskQueue(application);
         Optional<PhpServer> php = directory
                 .php()
-                .map(address -> new PhpServer(application, address, directory.allowed(), held, disk, temporary));
+                .map(address ->
+                        new PhpServer(application, address, directory.allowed(), held, disk, temporary, workers));
         RefusalLog refusals =
                 new RefusalLog(InstantSource.system(), line -> log.warn("application {}: {}", application, line));
         Site site = new Site(

@@ -2,6 +2,7 @@ package io.scrimplb.app.files.php;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.process.Worker;
@@ -23,6 +24,7 @@ import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,7 +34,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,15 +54,23 @@ final class PhpServerTest {
     Path directory;
 
     private final ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults());
+    private final List<RawHttp> clients = new ArrayList<>();
+    private final AtomicInteger started = new AtomicInteger();
     private ServerSocket php;
     private TemporaryFiles temporary;
     private int port;
 
     private void start(long quotaBytes, FilterSpec... filters) throws IOException {
-        php = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        php = new ServerSocket(0, 500, InetAddress.getLoopbackAddress());
         temporary = new TemporaryFiles(Optional.of(directory), quotaBytes);
         PhpServer server = new PhpServer(
-                "site", php.getLocalSocketAddress(), AllowedDirs.ANY, () -> false, new DiskQueue("site"), temporary);
+                "site",
+                php.getLocalSocketAddress(),
+                AllowedDirs.ANY,
+                () -> false,
+                new DiskQueue("site"),
+                temporary,
+                new PhpWorkers());
         Responder responder = given -> {
             LoopCall call = (LoopCall) given;
             String name = call.request().path().startsWith("/blog/") ? "/blog/index.php" : "/index.php";
@@ -82,6 +94,9 @@ final class PhpServerTest {
     @AfterEach
     void everyTemporaryFileIsReleased() throws IOException {
         try {
+            for (RawHttp client : clients) {
+                client.close();
+            }
             await().until(() -> temporary.usedBytes() == 0);
         } finally {
             proxy.close();
@@ -240,17 +255,10 @@ final class PhpServerTest {
     @Test
     void fiveScriptsOfOneSlowClientFinishWhileThereIsSpace() throws Exception {
         start(200 * MIB);
-        List<RawHttp> clients = new ArrayList<>();
-        try {
-            for (int i = 0; i < 5; i++) {
-                clients.add(begin("GET /"));
-                try (ScriptRun run = new ScriptRun(php)) {
-                    assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
-                }
-            }
-        } finally {
-            for (RawHttp client : clients) {
-                client.close();
+        for (int i = 0; i < 5; i++) {
+            clients.add(begin("GET /"));
+            try (ScriptRun run = new ScriptRun(php)) {
+                assertThat(printLargeResponse(run)).succeedsWithin(PATIENCE);
             }
         }
     }
@@ -365,5 +373,107 @@ final class PhpServerTest {
             run.finish("Location: " + uri + "\n\n");
             assertThat(client.reply().status()).isEqualTo(302);
         }
+    }
+
+    @Test
+    void aSteadyDownloadStaysSmallInMemoryWhileTheStorageIsFull() throws Exception {
+        start(16 * MIB);
+        temporary.countMemory(TemporaryFiles.SPARE_MEMORY_BYTES - MIB);
+        try (RawHttp client = begin("GET /");
+                ScriptRun run = new ScriptRun(php)) {
+            var unused = printLargeResponse(run);
+            await().until(() -> temporary.usedBytes() > 11 * MIB);
+
+            assertThat(client.head().status()).isEqualTo(200);
+            for (int i = 0; i < PIECES; i++) {
+                assertThat(client.bytes(piece(i).length()).equals(piece(i))).isTrue();
+                assertThat(temporary.isMemoryScarce()).as("at piece %d", i).isFalse();
+            }
+        }
+    }
+
+    /** Plays a pool whose workers take connections in order. The query is the number of pieces to print, or "slow". */
+    private void startWorkers(int count) {
+        for (int i = 0; i < count; i++) {
+            Thread worker = new Thread(
+                    () -> {
+                        while (!php.isClosed()) {
+                            try (ScriptRun run = new ScriptRun(php)) {
+                                runScript(run);
+                            } catch (IOException | InterruptedException e) {
+                                // The client has gone, or the connection was empty.
+                            }
+                        }
+                    },
+                    "worker");
+            worker.start();
+        }
+    }
+
+    private void runScript(ScriptRun run) throws IOException, InterruptedException {
+        started.incrementAndGet();
+        String query = run.variables.get("QUERY_STRING");
+        if (query.equals("slow")) {
+            // The script is slower than the search for a free worker.
+            Thread.sleep(3_000);
+        }
+        int pieces = query.equals("slow") ? 0 : Integer.parseInt(query);
+        run.print("Content-Length: " + (long) pieces * piece(0).length() + "\r\n\r\n");
+        for (int i = 0; i < pieces; i++) {
+            run.print(piece(i));
+        }
+        run.finish("");
+    }
+
+    private RawHttp download(String address, int pieces) throws IOException {
+        RawHttp client = begin("GET /?" + pieces, "X-Forwarded-For: " + address);
+        clients.add(client);
+        return client;
+    }
+
+    /** The last rows fit into the storage, or exceed the limit for one response. */
+    @ParameterizedTest
+    @CsvSource({"0, 400, 5", "20, 400, 5", "20, 40000, 50", "400, 4000, 5", "400, 400, 5", "4000, 40000, 1"})
+    @Tag(Part.TIMING)
+    void slowDownloadsOfOneClientCannotKeepAnotherFromAWorker(long mebibytes, int pieces, int downloads)
+            throws Exception {
+        start(mebibytes * MIB);
+        int workers = Math.min(5, downloads);
+        startWorkers(workers);
+        for (int i = 0; i < downloads; i++) {
+            RawHttp client = download("192.0.2.1", pieces);
+            assertThat(i >= workers || client.head().status() == 200).isTrue();
+        }
+
+        assertThat(download("192.0.2.2", 1).reply().body()).isEqualTo(piece(0));
+    }
+
+    @Test
+    void onlyTheLargestHolderLosesItsResponsesToAWaitingClient() throws Exception {
+        start(8 * MIB);
+        startWorkers(2);
+        RawHttp largest = download("192.0.2.1", PIECES);
+        await().until(() -> temporary.usedBytes() > 5 * MIB);
+        RawHttp smaller = download("192.0.2.2", PIECES);
+        await().until(() -> started.get() == 2);
+
+        assertThat(download("192.0.2.3", 1).reply().body()).isEqualTo(piece(0));
+
+        readLargeResponse(smaller);
+        assertThatThrownBy(() -> readLargeResponse(largest)).isInstanceOfAny(IOException.class, AssertionError.class);
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void aSlowScriptEndsNoDownloadWhileAWorkerIsFree() throws Exception {
+        start(0);
+        startWorkers(3);
+        RawHttp download = download("192.0.2.1", PIECES);
+
+        try (RawHttp slow = begin("GET /?slow", "X-Forwarded-For: 192.0.2.2")) {
+            assertThat(slow.reply().status()).isEqualTo(200);
+        }
+
+        readLargeResponse(download);
     }
 }

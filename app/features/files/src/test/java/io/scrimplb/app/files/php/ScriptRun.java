@@ -20,7 +20,15 @@ final class ScriptRun implements AutoCloseable {
     ScriptRun(ServerSocket php) throws IOException {
         php.setSoTimeout(Patience.PATIENCE_MILLIS);
         socket = php.accept();
-        DataInputStream in = new DataInputStream(socket.getInputStream());
+        try {
+            read(new DataInputStream(socket.getInputStream()));
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private void read(DataInputStream in) throws IOException {
         for (boolean more = true; more; ) {
             int type = in.readInt() >> 16 & 0xff;
             ByteBuffer content = ByteBuffer.wrap(in.readNBytes(in.readInt() >>> 16));
