@@ -10,7 +10,7 @@ import java.util.Map;
  *
  * <p>The QUIC library's own limit is not enough, because Netty chooses the destination address. Netty always replies to
  * the sender of the latest datagram, even an invalid datagram. A client could thus redirect its download to a victim by
- * forging a source address.
+ * forging a source address. The library also exceeds its limit when it repeats a handshake.
  */
 final class AmplificationLimit {
     /** Maximum ratio of bytes sent to bytes received for an address that has not been validated. */
@@ -45,6 +45,11 @@ final class AmplificationLimit {
                 credit.remove(credit.keySet().iterator().next());
             }
         }
+    }
+
+    /** Returns how many bytes may be sent to an address now. */
+    long allowance(InetAddress to) {
+        return proved.containsKey(to) ? Long.MAX_VALUE : credit.getOrDefault(to, 0L);
     }
 
     /**

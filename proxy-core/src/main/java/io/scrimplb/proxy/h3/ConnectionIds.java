@@ -104,7 +104,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
         return firstOwn(firstId);
     }
 
-    private ByteBuffer firstOwn(ByteBuffer firstId) {
+    ByteBuffer firstOwn(ByteBuffer firstId) {
         // Hash a different prefix for Retry packets, so that their IDs differ from those of real connections.
         mac.update(retrying ? FOR_RETRY_ID : FOR_ID);
         mac.update(ByteBuffer.allocate(1).put((byte) client.getAddress().length).flip());

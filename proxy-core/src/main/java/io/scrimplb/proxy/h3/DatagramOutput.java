@@ -73,12 +73,11 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
         DatagramPacket packet = (DatagramPacket) message;
+        if (packet instanceof SegmentedDatagramPacket batch) {
+            trimToAllowance(batch);
+        }
         int size = packet.content().readableBytes();
-        // Apply the amplification limit. Handshake packets (long header) are exempt, because quiche already limits
-        // them.
-        boolean allowed = size == 0
-                || QuicSocket.hasLongHeader(packet.content())
-                || limit.take(packet.recipient().getAddress(), size);
+        boolean allowed = size == 0 || limit.take(packet.recipient().getAddress(), size);
         // Drop the datagram if the anti-amplification limit is exceeded or the socket is congested. Drop empty
         // datagrams too: they are just flush markers that Netty writes when closing.
         if (size == 0 || !allowed || !ctx.channel().isWritable()) {
@@ -94,6 +93,15 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
         ChannelFuture sent = ctx.write(packet, promise);
         if (message instanceof SegmentedDatagramPacket) {
             sent.addListener(done -> checkSegments(done.cause()));
+        }
+    }
+
+    /** Keeps the first datagrams of a batch that is too large as a whole, so that a handshake can go on. */
+    private void trimToAllowance(SegmentedDatagramPacket batch) {
+        ByteBuf content = batch.content();
+        long allowed = limit.allowance(batch.recipient().getAddress());
+        if (allowed < content.readableBytes() && allowed >= batch.segmentSize()) {
+            content.writerIndex(content.readerIndex() + (int) (allowed - allowed % batch.segmentSize()));
         }
     }
 

@@ -104,6 +104,12 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
      */
     private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
 
+    /**
+     * Validates the address of an unfinished handshake, by the connection ID that we chose. The ID is sent only to that
+     * address, so a client that uses it has received our answer (RFC 9000, 8.1).
+     */
+    private final Map<ByteBuffer, Runnable> proofs = new HashMap<>();
+
     private @Nullable ChannelHandlerContext context;
     private @Nullable ConnectionIds ids;
     private long secondNanos;
@@ -234,6 +240,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         amplification.received(packet.sender().getAddress(), size);
         boolean ofHandshake = hasLongHeader(datagram);
         if (ofHandshake) {
+            proofs.getOrDefault(destination(datagram), () -> {}).run();
             QuicContexts.setCurrentClient(
                     ClientAddresses.clientKey(packet.sender().getAddress()));
         }
@@ -352,21 +359,27 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     /** Sets up a new connection. Netty triggers this while it is reading the connection's first datagram. */
     private void begin(QuicChannel connection) {
         DatagramPacket first = Objects.requireNonNull(reading);
+        InetAddress sender = first.sender().getAddress();
+        var addresses = new ProvedAddresses(amplification, connection);
         Runnable proved = () -> {};
         if (withoutToken) {
             ByteBuffer shared = Objects.requireNonNull(destination(first.content()));
             ByteBuffer id = ByteBuffer.allocate(shared.remaining()).put(shared).flip();
-            unproved.put(id, first.sender().getAddress());
-            proved = () -> unproved.remove(id);
+            ByteBuffer ownId = Objects.requireNonNull(ids).firstOwn(id);
+            unproved.put(id, sender);
+            proofs.put(ownId, () -> addresses.add(sender));
+            proved = () -> {
+                unproved.remove(id);
+                proofs.remove(ownId);
+            };
         }
         ClientAddresses.store(
                 connection,
                 new ProxyHeader(resources.exchanges().context().clientAt(first.sender()), first.recipient(), false));
-        if (hasRoom(loop)
-                && handshakes.admits(first.sender().getAddress())
-                && port.admission().enter(connection, loop)
-                && port.retain()) {
-            var addresses = new ProvedAddresses(amplification, connection);
+        if (hasRoom(loop) && handshakes.admits(sender) && port.admission().enter(connection, loop) && port.retain()) {
+            if (!withoutToken) {
+                addresses.add(sender);
+            }
             connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, addresses, proved));
         } else {
             proved.run();

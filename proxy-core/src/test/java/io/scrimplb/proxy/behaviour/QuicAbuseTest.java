@@ -25,23 +25,31 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Clients that turn QUIC or Netty's codecs against the proxy, or against somebody else. */
 final class QuicAbuseTest {
@@ -53,6 +61,7 @@ final class QuicAbuseTest {
     final ProxyFixture proxy = new ProxyFixture().loops(1);
 
     private final CompletableFuture<Void> release = new CompletableFuture<>();
+    private InetSocketAddress endpoint;
 
     @BeforeEach
     void serve() {
@@ -66,12 +75,21 @@ final class QuicAbuseTest {
                 exchange.send(200, BodyBytes.digest(exchange.body()));
             }
         }));
-        proxy.start(SpecBuilder.bare()
+        endpoint = app.address();
+        proxy.start(spec(0));
+    }
+
+    /** @param names how many further names enlarge the certificate, by about 30 bytes each */
+    private SpecBuilder spec(int names) {
+        String[] all = Stream.concat(
+                        Stream.of(HOST), IntStream.range(0, names).mapToObj(i -> "another-long-name-" + i + ".example"))
+                .toArray(String[]::new);
+        return SpecBuilder.bare()
                 .https(SECURE, SpecBuilder.anyPort())
-                .upstream("app", app.address())
+                .upstream("app", endpoint)
                 .route(SECURE, HOST, "/", "app")
                 .clientHeader(NEVER)
-                .tls(new TlsSpec(List.of(TestAuthority.SHARED.ec(HOST)), List.of(), List.of(), true, true)));
+                .tls(new TlsSpec(List.of(TestAuthority.SHARED.ec(all)), List.of(), List.of(), true, true));
     }
 
     @AfterEach
@@ -136,6 +154,66 @@ final class QuicAbuseTest {
         }
         // Ends the request, whose client is gone.
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 80, 400})
+    @Tag(Part.TIMING)
+    void aFirstPacketIsAnsweredWithAtMostThreeTimesItsSize(int names) throws Exception {
+        proxy.swap(spec(names).revision(2));
+        try (DatagramSocket recorder = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+                DatagramSocket victim = new DatagramSocket(new InetSocketAddress("127.0.0.9", 0))) {
+            client((InetSocketAddress) recorder.getLocalSocketAddress());
+            int sent = 0;
+            for (byte[] datagram : receiveAll(recorder, 300)) {
+                send(victim, datagram);
+                sent += datagram.length;
+            }
+
+            int atOnce = receiveAll(victim, 300).stream()
+                    .mapToInt(datagram -> datagram.length)
+                    .sum();
+            int repeated = receiveAll(victim, 3_000).stream()
+                    .mapToInt(datagram -> datagram.length)
+                    .sum();
+
+            assertThat(atOnce).isGreaterThan(names < 400 ? 0 : 2 * sent);
+            assertThat(atOnce + repeated).isLessThanOrEqualTo(3 * sent);
+        }
+    }
+
+    private static List<byte[]> receiveAll(DatagramSocket socket, int silenceMillis) throws IOException {
+        List<byte[]> all = new ArrayList<>();
+        DatagramPacket packet = new DatagramPacket(new byte[2_000], 2_000);
+        socket.setSoTimeout(3_000);
+        try {
+            while (true) {
+                socket.receive(packet);
+                all.add(Arrays.copyOf(packet.getData(), packet.getLength()));
+                socket.setSoTimeout(silenceMillis);
+            }
+        } catch (SocketTimeoutException silent) {
+            return all;
+        }
+    }
+
+    @Test
+    void aCertificateBeyondThatLimitReachesAnHonestClient() throws Exception {
+        proxy.swap(spec(1_500).revision(2));
+
+        assertThat(client(proxy.address(SECURE)).get(HOST, "/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void fastScrollingLosesNoOtherRequest() throws Exception {
+        QuicPeer client = client(proxy.address(SECURE));
+        QuicPeer.Call waiting = client.get(HOST, "/large");
+        for (int i = 0; i < 900; i++) {
+            client.awaitCredit().open("POST", HOST, "/").cancel();
+        }
+        release.complete(null);
+
+        assertThat(waiting.body()).hasSize(LARGE);
     }
 
     @Test
