@@ -57,7 +57,7 @@ public final class Http3Port implements DatagramService {
     private final Admission admission;
     private final QuicContexts tls;
     private final int tag;
-    private final LongSupplier memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
+    private final LongSupplier memoryCeiling;
     private final AtomicInteger passing = new AtomicInteger();
 
     /**
@@ -79,6 +79,8 @@ public final class Http3Port implements DatagramService {
         this.context = context;
         this.listener = listener;
         this.admission = admission;
+        this.memoryCeiling = NativeMemoryGuard.ceilingOfProcess(
+                resources.get(0).loop().memory().budget());
         this.tls = new QuicContexts(() -> context.snapshot().certificates(), this::needsTcp);
         SecureRandom random = new SecureRandom();
         random.nextBytes(key);

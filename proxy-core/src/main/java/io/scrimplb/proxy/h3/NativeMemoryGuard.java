@@ -1,7 +1,9 @@
 package io.scrimplb.proxy.h3;
 
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
+import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -100,15 +102,24 @@ final class NativeMemoryGuard {
     }
 
     /**
-     * Estimates the most resident memory that this process could use, not counting the quiche library. The estimate
-     * assumes that the heap and direct buffers grow to their limits. It rises as the JVM loads and compiles code.
+     * Estimates the resident memory that the JVM and the budget account for at present. Memory that the heap and the
+     * buffers have not taken yet is not included, because they may need it at any time.
      */
-    static LongSupplier ceilingOfProcess() {
+    static LongSupplier ceilingOfProcess(MemoryBudget budget) {
         Runtime jvm = Runtime.getRuntime();
-        long freeHeap =
-                Math.max(0, jvm.maxMemory() - MemoryBudget.HEAP_RESERVE_BYTES - (jvm.totalMemory() - jvm.freeMemory()));
-        long withoutCode = residentBytes() + freeHeap + MemoryBudget.DIRECT_BYTES - codeBytes();
-        return () -> withoutCode + codeBytes();
+        List<BufferPoolMXBean> pools = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
+        long fixed = residentBytes() - (jvm.totalMemory() - jvm.freeMemory()) - codeBytes();
+        long most = jvm.maxMemory() - MemoryBudget.HEAP_RESERVE_BYTES + MemoryBudget.DIRECT_BYTES;
+        return () -> {
+            long direct =
+                    pools.stream().mapToLong(BufferPoolMXBean::getMemoryUsed).sum();
+            // The budget includes the native memory of TLS, compression and ordinary QUIC connections.
+            long taken = jvm.totalMemory()
+                    + Math.max(direct, budget.takenBufferBytes())
+                    + budget.used(Area.HEAP)
+                    + budget.used(Area.BUFFERS);
+            return fixed + codeBytes() + Math.min(taken, most);
+        };
     }
 
     private static long codeBytes() {

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.h3;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -144,6 +145,8 @@ class NativeMemoryGuardTest {
     @EnabledOnOs(OS.LINUX)
     void theMemoryOfThisProcessIsKnown() {
         assertThat(NativeMemoryGuard.residentBytes())
-                .isBetween(10L << 20, NativeMemoryGuard.ceilingOfProcess().getAsLong());
+                .isBetween(
+                        10L << 20,
+                        NativeMemoryGuard.ceilingOfProcess(new MemoryBudget(1)).getAsLong());
     }
 }

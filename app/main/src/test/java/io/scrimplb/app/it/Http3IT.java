@@ -425,6 +425,30 @@ class Http3IT {
         assertThat(dropped(balancer, "limit")).isPositive();
     }
 
+    /** The second row sends ten times as much, and the third spreads it thinly. */
+    @ParameterizedTest
+    @CsvSource({"20, 260", "80, 650", "250, 25"})
+    @Tag(Part.FLOODS)
+    void singleBytesBehindGapsTakeLittleMemory(int connections, int packets) throws Exception {
+        Site.Balancer balancer = start(
+                own -> {}, Rig.operatorsJvm(MemoryMode.SHIPPED.prepare(rig).withHttp3()));
+        assertThat(request("/hello").text()).isEqualTo("hello stranger");
+        ResidentMemory memory =
+                rig.closing(new ResidentMemory(balancer.process().pid()));
+        long idleKiB = memory.nowKiB();
+
+        try (FragmentFlood flood = new FragmentFlood(port, HOST)) {
+            for (int i = 0; i < connections; i++) {
+                assertThat(flood.send(packets)).isTrue();
+            }
+            assertThat(request("/hello").text()).isEqualTo("hello stranger");
+        }
+
+        long grownMiB = (memory.mostKiB() - idleKiB) >> 10;
+        Figures.tell("fragments on " + connections + " connections", "grew by " + grownMiB + " MB; " + memory.peaks());
+        assertThat(grownMiB).isLessThan(40);
+    }
+
     /** Sizes are in MB. Of what the limit leaves beside the JVM, an idle process has used 16 for its heap and HTTP/3. */
     @ParameterizedTest
     @CsvSource({"SMALL, 36, 12, 40", "CONTAINER, 48, 16, 56", "SHIPPED, 84, 38, 88", "WHOLE_CONTAINER, 84, 38, 88"})
