@@ -64,11 +64,14 @@ public final class IpLiteral {
         return (host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + port;
     }
 
-    /**
-     * Formats an address as browsers write it in a URL and in the {@code Host} header. An IPv6 address is in brackets,
-     * has no zone, and omits its longest run of zeros (RFC 5952, 4).
-     */
+    /** Formats an address as browsers write it in a URL and in the {@code Host} header. An IPv6 address is in brackets. */
     public static String toHost(InetAddress address) {
+        String text = toText(address);
+        return text.indexOf(':') < 0 ? text : "[" + text + "]";
+    }
+
+    /** Formats an address for people. An IPv6 address has no zone, and omits its longest run of zeros (RFC 5952, 4). */
+    public static String toText(InetAddress address) {
         String text = fromBytes(address.getAddress()).getHostAddress();
         if (text.indexOf(':') < 0) {
             return text;
@@ -77,11 +80,11 @@ public final class IpLiteral {
         for (int zeros = groups.size(); zeros > 1; zeros--) {
             int start = Collections.indexOfSubList(groups, Collections.nCopies(zeros, "0"));
             if (start >= 0) {
-                return "[" + String.join(":", groups.subList(0, start)) + "::"
-                        + String.join(":", groups.subList(start + zeros, groups.size())) + "]";
+                return String.join(":", groups.subList(0, start)) + "::"
+                        + String.join(":", groups.subList(start + zeros, groups.size()));
             }
         }
-        return "[" + text + "]";
+        return text;
     }
 
     /** Parses the output of {@link #toHost}. Returns empty for a name, and for any other spelling of an address. */

@@ -5,6 +5,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.TrustPort;
@@ -238,7 +239,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
 
     private String remoteText() {
         InetAddress remote = connection.remote();
-        return remote == null ? "an unknown address" : remote.getHostAddress();
+        return remote == null ? "an unknown address" : IpLiteral.toText(remote);
     }
 
     private void welcome(Channel channel, ControlMessage.Welcome welcome) {

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -58,7 +59,7 @@ final class RefusalLog {
         LOG.warn(
                 "refused {} on the cluster port, most recently from {}: {}",
                 fresh == 1 ? "a connection" : fresh + " connections",
-                from == null ? "an unknown address" : from.getHostAddress(),
+                from == null ? "an unknown address" : IpLiteral.toText(from),
                 why);
         logged += fresh;
         loggedNanos = now;

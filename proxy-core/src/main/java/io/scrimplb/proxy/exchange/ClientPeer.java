@@ -28,7 +28,8 @@ public record ClientPeer(
     public static ClientPeer of(Channel channel, @Nullable TlsSession tls) {
         ClientAddresses known = ClientAddresses.of(channel);
         InetAddress remote = address(known.client()).getAddress();
-        return new ClientPeer(known, remote, literal(remote).getBytes(US_ASCII), address(known.local()), tls);
+        return new ClientPeer(
+                known, remote, ClientAddresses.text(remote).getBytes(US_ASCII), address(known.local()), tls);
     }
 
     public boolean secure() {
@@ -45,7 +46,7 @@ public record ClientPeer(
 
     /** Returns the address and port that the client connected to, formatted as a {@code Host} value. */
     public byte[] localAuthority() {
-        String host = literal(local.getAddress());
+        String host = ClientAddresses.text(local.getAddress());
         return ((host.indexOf(':') < 0 ? host : "[" + host + "]") + ":" + local.getPort()).getBytes(US_ASCII);
     }
 
@@ -55,11 +56,5 @@ public record ClientPeer(
      */
     private static InetSocketAddress address(@Nullable InetSocketAddress known) {
         return known != null ? known : new InetSocketAddress(0);
-    }
-
-    static String literal(InetAddress address) {
-        String text = address.getHostAddress();
-        int zone = text.indexOf('%');
-        return zone < 0 ? text : text.substring(0, zone);
     }
 }

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.ScriptContext;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -122,7 +123,7 @@ public final class RequestFacts {
     void recordForwarding(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;
         if (trusted) {
-            forwardedClient = ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII);
+            forwardedClient = ClientAddresses.text(client).getBytes(StandardCharsets.US_ASCII);
             soleForwardedFor = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
         }
     }
@@ -152,7 +153,7 @@ public final class RequestFacts {
         ScriptContext context = new ScriptContext(
                 head.protocol(),
                 client == null ? "" : Integer.toString(client.getPort()),
-                ClientPeer.literal(peer.local().getAddress()),
+                ClientAddresses.text(peer.local().getAddress()),
                 maxBodyBytes != Long.MAX_VALUE,
                 user == null ? ScriptContext.User.NOBODY : user,
                 rewritten == null ? ScriptContext.Mount.ROOT : rewritten.mount(head));

@@ -328,7 +328,7 @@ public final class RequestWriter {
         ClientPeer peer = new ClientPeer(
                 new ClientAddresses(local, local, false),
                 from,
-                ClientPeer.literal(from).getBytes(StandardCharsets.US_ASCII),
+                ClientAddresses.text(from).getBytes(StandardCharsets.US_ASCII),
                 local,
                 site.secure() ? TLS : null);
         HeadBuffer out = new HeadBuffer();

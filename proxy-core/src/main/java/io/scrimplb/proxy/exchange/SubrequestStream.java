@@ -14,6 +14,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.transport.loop.Sweepable;
 import io.scrimplb.proxy.transport.loop.TightAllocator;
 import io.scrimplb.proxy.transport.relay.ByteRelay;
@@ -91,7 +92,7 @@ final class SubrequestStream implements ClientStream {
         this.peer = new ClientPeer(
                 sender.addresses(),
                 client,
-                ClientPeer.literal(client).getBytes(StandardCharsets.US_ASCII),
+                ClientAddresses.text(client).getBytes(StandardCharsets.US_ASCII),
                 sender.local(),
                 sender.tls());
 

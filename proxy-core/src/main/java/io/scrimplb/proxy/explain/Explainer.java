@@ -12,6 +12,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tcp.BalancedSession;
 import io.scrimplb.proxy.tls.ClientHello;
 import io.scrimplb.proxy.tls.ServerCertificate;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -74,7 +75,7 @@ public final class Explainer {
     }
 
     private static void adviseUnban(InetAddress client, ExplanationBuilder steps) {
-        steps.advise(List.of("'scrimp ban --list " + client.getHostAddress()
+        steps.advise(List.of("'scrimp ban --list " + ClientAddresses.text(client)
                 + "' shows the ban, and 'scrimp ban --undo' lifts it."));
     }
 

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -136,7 +137,7 @@ public final class ValueTemplate {
 
     private static String value(String placeholder, RequestHead head, InetAddress client, String user) {
         return switch (placeholder) {
-            case CLIENT -> client.getHostAddress().split("%", 2)[0];
+            case CLIENT -> ClientAddresses.text(client);
             case HOST -> head.host();
             case USER -> user;
             case PATH -> path(head);

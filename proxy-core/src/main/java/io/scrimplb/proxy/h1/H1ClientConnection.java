@@ -16,6 +16,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.address.ClientAddresses;
 import io.scrimplb.proxy.transport.loop.Footprint;
 import io.scrimplb.proxy.transport.loop.HeldInput;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
@@ -483,7 +484,7 @@ public final class H1ClientConnection extends SweepableHandler {
         // This connection comes from a load balancer and carries many clients' requests. Name the client of the current
         // request, if any.
         InetAddress client = exchange == null ? null : exchange.forwardedClient();
-        return client == null ? "a client of a load balancer" : client.getHostAddress();
+        return client == null ? "a client of a load balancer" : ClientAddresses.text(client);
     }
 
     @Override

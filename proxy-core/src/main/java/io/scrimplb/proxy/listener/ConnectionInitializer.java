@@ -127,7 +127,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             log.warn(
                     "refused a connection from {} on a port reserved for parent load balancers; if the client"
                             + " is a parent, add its address to parents.source-addresses",
-                    peer.getAddress().getHostAddress());
+                    ClientAddresses.text(peer.getAddress()));
         }
         channel.close();
     }

@@ -46,8 +46,7 @@ class Ipv6Test {
         }
 
         MessageHead head = endpoint.next().head();
-        assertThat(InetAddress.getByName(head.value("X-Forwarded-For"))).isEqualTo(six);
-        assertThat(head.value("X-Forwarded-For")).doesNotContain("[").doesNotContain("%");
+        assertThat(head.value("X-Forwarded-For")).isEqualTo("::1");
         assertThat(head.value("X-Forwarded-Host")).isEqualTo("[::1]:" + port);
         assertThat(head.value("X-Forwarded-Port")).isEqualTo(Integer.toString(port));
     }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport.address;
 
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
+import io.netty.util.NetUtil;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -101,7 +102,12 @@ public record ClientAddresses(
 
     /** The client's address for a log line. */
     public String clientText() {
-        return client == null ? "a disconnected client" : client.getHostString();
+        return client == null ? "a disconnected client" : text(client.getAddress());
+    }
+
+    /** Formats an address without its zone, and in the shortest form (RFC 5952). */
+    public static String text(InetAddress address) {
+        return NetUtil.toAddressString(address);
     }
 
     /** Stores the PROXY header of a channel. To be called on its event loop. */

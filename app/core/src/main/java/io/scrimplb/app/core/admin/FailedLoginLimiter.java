@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.admin;
 
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -108,7 +109,7 @@ final class FailedLoginLimiter {
         logger.execute(() -> LOG.warn(
                 "admin address: {} sent {} invalid or expired tokens and is now limited to 10 attempts per"
                         + " minute{}",
-                client.getHostAddress(),
+                IpLiteral.toText(client),
                 BURST,
                 others));
     }

@@ -7,6 +7,7 @@ import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -135,7 +136,7 @@ final class Gate {
                             + " balancer; if the connection did come from a load balancer, set tunnel to"
                             + " 'on'",
                     application,
-                    from.getHostAddress());
+                    IpLiteral.toText(from));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -27,7 +28,7 @@ final class CombinedLineFormat implements LineFormat {
 
     @Override
     public void write(AccessRecord accessRecord, LineBuffer line) {
-        line.put(accessRecord.clientAddress().getHostAddress());
+        line.put(IpLiteral.toText(accessRecord.clientAddress()));
         line.put(" - - [");
         time.write(accessRecord.startMillis(), line);
         line.put(" +0000] \"");

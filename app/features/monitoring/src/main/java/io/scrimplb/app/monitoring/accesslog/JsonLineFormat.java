@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -79,7 +80,7 @@ final class JsonLineFormat implements LineFormat {
         number(STATUS, accessRecord.status(), line);
         number(BYTES_IN, accessRecord.bytesIn(), line);
         number(BYTES_OUT, accessRecord.bytesOut(), line);
-        text(CLIENT_IP, accessRecord.clientAddress().getHostAddress(), line);
+        text(CLIENT_IP, IpLiteral.toText(accessRecord.clientAddress()), line);
         String backend = address(accessRecord.backend());
         text(BACKEND, backend == null ? null : labels.apply(backend), line);
         seconds(CONNECT, accessRecord.connectNanos(), line);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -58,7 +59,7 @@ public record LogQuery(
                                 request.method(),
                                 request.requestId(),
                                 label,
-                                client != null && clients ? client.getHostAddress() : null)
+                                client != null && clients ? IpLiteral.toText(client) : null)
                         .anyMatch(text ->
                                 text != null && text.toLowerCase(Locale.ROOT).contains(filter));
     }

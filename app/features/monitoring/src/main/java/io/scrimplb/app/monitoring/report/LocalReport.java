@@ -26,6 +26,7 @@ import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.app.routing.traffic.TrafficFigures;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
@@ -317,7 +318,7 @@ public final class LocalReport {
                 request.slow(),
                 log == null ? null : request.place().serial(),
                 log == null ? null : request.place().omitted(),
-                client == null ? null : client.getHostAddress(),
+                client == null ? null : IpLiteral.toText(client),
                 "");
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,5 +110,14 @@ class LineFormatTest {
                 assertThat(line.chars().filter(c -> c == '"').count()).isEqualTo(6);
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2001:db8::7", "::1", "2001:db8:0:1:1:1:1:1", "2001:db8::1:0:0:1", "2001:0:0:1::1"})
+    void anIpv6AddressIsSpelledAsInRfc5952(String address) throws IOException {
+        AccessRecord request = Records.from(InetAddress.getByName(address), "/");
+
+        assertThat(line(new CombinedLineFormat(), request)).startsWith(address + " ");
+        assertThat(line(new JsonLineFormat(endpoint -> endpoint), request)).contains('"' + address + '"');
     }
 }
