@@ -7,9 +7,10 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
+import https from 'node:https';
 import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -45,19 +46,24 @@ async function application() {
     if (kind === 'picture') return response.setHeader('Content-Type', 'image/gif').end(picture);
     if (kind === 'bytes') return response.end(zeros.subarray(0, Number(amount)));
     if (kind === 'auth') return response.setHeader('Remote-Groups', GROUPS).end();
+    if (kind === 'redirect') return response.writeHead(302, { location: 'http://127.0.0.1:3000/login' }).end();
     if (kind === 'wait') await delay(Number(amount));
     response.end(JSON.stringify({ url: request.url, headers: request.headers, arrived }));
   };
   for (const [port, host] of [[3000, '127.0.0.1'], [3001, '127.0.0.1'], [3006, '::1']]) {
     await once(http.createServer({ keepAliveTimeout: 0 }, answer).listen(port, host), 'listening');
   }
+  execFileSync('openssl', 'req -x509 -newkey rsa:2048 -nodes -subj /CN=device -keyout device.pem -out device.pem'.split(' '));
+  const pem = readFileSync('device.pem');
+  const device = { key: pem, cert: pem, ciphers: 'ECDHE-RSA-AES128-SHA', maxVersion: 'TLSv1.2' };
+  await once(https.createServer(device, answer).listen(3443, '127.0.0.1'), 'listening');
   console.log('listening');
 }
 
-async function get(path, headers = {}) {
+async function get(path, headers = {}, status = 200) {
   const request = http.get({ host: address, port: httpPort, path, agent: false, headers: { host: site, ...headers } });
   const [response] = await once(request, 'response');
-  assert.equal(response.statusCode, 200);
+  assert.equal(response.statusCode, status);
   return response;
 }
 
@@ -67,8 +73,8 @@ async function connect() {
   const session = http2.connect(`https://${address}:${httpsPort}`, options);
   await once(session, 'connect');
   session.setLocalWindowSize(15 << 20);
-  return async path => {
-    const stream = session.request({ ':path': path, ':authority': site });
+  return async (path, signal) => {
+    const stream = session.request({ ':path': path, ':authority': site }, { signal });
     assert.equal((await once(stream, 'response'))[0][':status'], 200);
     return stream;
   };
@@ -111,7 +117,44 @@ async function browse(expectedProtocol, ...flags) {
   assert.fail('Chromium has exited');
 }
 
+/** Replaces all unanswered requests every 100 ms, while another request waits for its answer. */
+async function scroll(pictures) {
+  const request = await connect();
+  const other = request('/wait/6000');
+  for (let round = 0; round < 50; round++) {
+    const cancellations = times(pictures, () => new AbortController());
+    const ended = cancellations.map(({ signal }) => assert.rejects(request('/wait/3000', signal), { name: 'AbortError' }));
+    await delay(100);
+    cancellations.forEach(cancellation => cancellation.abort());
+    await Promise.all(ended);
+  }
+  await promptly(async () => json(await request('/echo')));
+  await json(await other);
+}
+
+/** Starts five downloads, and returns the promises of their ends. */
+async function downloadFromPhp(megabytes, bytesPerSecond) {
+  const downloads = await Promise.all(times(5, () => get(`/large.php?mb=${megabytes}`)));
+  return downloads.map(download => read(download, megabytes * 1e6, bytesPerSecond));
+}
+
+const askNeighbour = () => promptly(() => read(get('/small.php', { host: 'neighbour.test' }), 5));
+
 const visits = {
+  scroll: () => scroll(17),
+  fling: () => scroll(120),
+  async session() {
+    const path = '/shop;jsessionid=A1';
+    assert.equal((await json(await get(path))).url, path);
+  },
+  async redirect() {
+    assert.equal((await get('/redirect', {}, 302)).headers.location, `http://${site}/login`);
+  },
+  async ipv6() {
+    const { headers } = await json(await get('/echo', { 'x-forwarded-for': '2001:db8::7' }));
+    assert.match(headers['x-forwarded-for'], /^2001:db8::7,/);
+    assert.equal(headers['x-real-ip'] ?? '2001:db8::7', '2001:db8::7');
+  },
   async gallery() {
     const request = await connect();
     const pictures = Promise.all(times(100, () => read(request('/picture'), PICTURE_BYTES)));
@@ -149,9 +192,14 @@ const visits = {
     await read(download, VIDEO_BYTES);
   },
   async php() {
-    for (const download of await Promise.all(times(5, () => get('/large.php')))) read(download, 200e6, 500_000);
+    await downloadFromPhp(200, 500_000);
     await delay(10_000);
-    await promptly(() => read(get('/small.php', { host: 'neighbour.test' }), 5));
+    await askNeighbour();
+  },
+  async phpBeyondDisk() {
+    Promise.allSettled(await downloadFromPhp(450, 200_000));
+    await delay(10_000);
+    await askNeighbour();
   },
   async path() {
     const path = '/img/https://example.com/a.jpg';

@@ -59,13 +59,21 @@ class HonestTrafficIT {
 
     /**
      * The rows of each inner list run at the same time. Some leave out Caddy 2.6, which has no tunnels, lets a script wait
-     * for its client, and answers Chromium's small requests only after the pictures.
+     * for its client, and answers Chromium's small requests only after the pictures. Only nginx corrects a redirect.
      */
     private static final List<List<Row>> TABLE = List.of(
             List.of(
                     new Row("a URL within a path, beside a path rule", "path", "rules.test"),
                     new Row("the port behind a trusted proxy", "port", "app.test"),
                     new Row("an application at localhost that listens on ::1", "request", "six.test"),
+                    new Row("a session ID after the only route's path", "session", "shop.test"),
+                    new Row("a device with only ECDHE-RSA-AES128-SHA", "request", "device.test"),
+                    new Row(
+                            "a redirect to the application's own address",
+                            "redirect",
+                            "app.test",
+                            List.of(Proxy.SCRIMP)),
+                    new Row("an IPv6 client behind a trusted proxy", "ipv6", "app.test"),
                     new Row("a user in 201 groups, with forward auth", "groups", "login.test")),
             List.of(
                     new Row("small requests after 100 pictures", "gallery", "app.test"),
@@ -78,6 +86,13 @@ class HonestTrafficIT {
                     new Row("the gallery over HTTP/3", "chromiumHttp3", "app.test", List.of(Proxy.SCRIMP)),
                     new Row("the gallery through a tunnel", "gallery", "tunnel.test", List.of(Proxy.SCRIMP))),
             List.of(new Row("five slow downloads from a PHP pool of five", "php", "php.test", List.of(Proxy.SCRIMP))),
+            List.of(new Row(
+                    "five downloads from PHP that exceed the disk",
+                    "phpBeyondDisk",
+                    "php.test",
+                    List.of(Proxy.SCRIMP))),
+            List.of(new Row("scrolling that cancels 17 requests in 100 ms", "scroll", "app.test")),
+            List.of(new Row("scrolling that cancels 120 requests in 100 ms", "fling", "app.test")),
             List.of(new Row("100 requests of 0.6 s", "burst", "app.test")));
 
     private static final String SCRIMP = """
@@ -96,6 +111,13 @@ class HonestTrafficIT {
                 - {name: secure, domains: app.test, listen-port: 8443, addresses: ["127.0.0.1:3000"]}
                 - {name: video, domains: video.test, listen-port: 8080, addresses: ["127.0.0.1:3001"]}
                 - {name: six, domains: six.test, listen-port: 8080, addresses: ["localhost:3006"]}
+                - {name: shop, domains: shop.test, paths: /shop, listen-port: 8080, addresses: ["127.0.0.1:3000"]}
+                - name: device
+                  domains: device.test
+                  listen-port: 8080
+                  addresses: ["127.0.0.1:3443"]
+                  protocol: https
+                  backend-tls: {insecure: true}
                 - name: login
                   domains: login.test
                   listen-port: 8443
@@ -138,6 +160,16 @@ class HonestTrafficIT {
                 }
                 reverse_proxy 127.0.0.1:3000
             }
+            http://shop.test:9080 {
+                reverse_proxy /shop* 127.0.0.1:3000
+            }
+            http://device.test:9080 {
+                reverse_proxy https://127.0.0.1:3443 {
+                    transport http {
+                        tls_insecure_skip_verify
+                    }
+                }
+            }
             http://rules.test:9080 {
                 respond /admin* 403
                 reverse_proxy 127.0.0.1:3000
@@ -167,7 +199,7 @@ class HonestTrafficIT {
     @Test
     void nothingIsDelayedAlteredOrRefused() throws Exception {
         assumeModules("files");
-        List.of("caddy", "chromium", "node").forEach(Prerequisite::program);
+        List.of("caddy", "chromium", "node", "openssl").forEach(Prerequisite::program);
         fabric = rig.closing(Fabric.createOrSkip(Fabric.PUBLIC));
         startServer();
 
@@ -196,7 +228,7 @@ class HonestTrafficIT {
 
     private Scrimp visit(Row row, Proxy proxy) throws Exception {
         String host = "visitor" + ++hosts;
-        fabric.server(host, hosts + (row.visit().equals("port") ? FIRST_TRUSTED_HOST : 0));
+        fabric.server(host, hosts + (List.of("port", "ipv6").contains(row.visit()) ? FIRST_TRUSTED_HOST : 0));
         fabric.limitDownloads(host, "20mbit");
         return run(
                 fabric.on(host),
@@ -266,7 +298,7 @@ class HonestTrafficIT {
         Files.writeString(www.resolve("small.php"), "<?php echo 'small';");
         Files.writeString(
                 www.resolve("large.php"),
-                "<?php header('Content-Type: video/mp4'); for ($i = 0; $i < 200; $i++) echo str_repeat('x', 1000000);");
+                "<?php header('Content-Type: video/mp4'); for ($i = 0; $i < $_GET['mb']; $i++) echo str_repeat('x', 1000000);");
         Files.createDirectory(directory.resolve("disk"));
         Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
         Files.writeString(directory.resolve("lb.yaml"), SCRIMP.formatted(www, PhpFpm.start(rig, directory)));
