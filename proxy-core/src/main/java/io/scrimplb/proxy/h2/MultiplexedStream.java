@@ -72,7 +72,7 @@ public abstract class MultiplexedStream implements ClientStream {
         this.resources = resources;
         this.http3 = http3;
         this.begunNanos = resources.loop().now();
-        this.startNanos = connection.cancellations().startNanos(begunNanos);
+        this.startNanos = begunNanos + connection.cancellations().delayNanos(connection.peer());
     }
 
     /**
