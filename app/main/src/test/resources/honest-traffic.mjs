@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, statSync } from 'node:fs';
 import http from 'node:http';
 import http2 from 'node:http2';
 import https from 'node:https';
@@ -198,7 +198,8 @@ const visits = {
   },
   async phpBeyondDisk() {
     Promise.allSettled(await downloadFromPhp(450, 200_000));
-    await delay(10_000);
+    // The scripts stand still once the disk is full.
+    while (Date.now() - statSync('www/progress').mtimeMs < 3000) await delay(200);
     await askNeighbour();
   },
   async path() {

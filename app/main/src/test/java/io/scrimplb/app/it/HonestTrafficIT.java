@@ -296,9 +296,12 @@ class HonestTrafficIT {
         }
         Path www = Files.createDirectory(directory.resolve("www"));
         Files.writeString(www.resolve("small.php"), "<?php echo 'small';");
-        Files.writeString(
-                www.resolve("large.php"),
-                "<?php header('Content-Type: video/mp4'); for ($i = 0; $i < $_GET['mb']; $i++) echo str_repeat('x', 1000000);");
+        Files.writeString(www.resolve("large.php"), """
+                <?php header('Content-Type: video/mp4');
+                for ($i = 0; $i < $_GET['mb']; $i++) {
+                    touch(__DIR__ . '/progress');
+                    echo str_repeat('x', 1000000);
+                }""");
         Files.createDirectory(directory.resolve("disk"));
         Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n::1 localhost\n");
         Files.writeString(directory.resolve("lb.yaml"), SCRIMP.formatted(www, PhpFpm.start(rig, directory)));
