@@ -140,6 +140,13 @@ async function downloadFromPhp(megabytes, bytesPerSecond) {
 
 const askNeighbour = () => promptly(() => read(get('/small.php', { host: 'neighbour.test' }), 5));
 
+async function fillDisk(megabytes) {
+  Promise.allSettled(await downloadFromPhp(megabytes, 200_000));
+  // The scripts stand still once the disk is full.
+  while (Date.now() - statSync('www/progress').mtimeMs < 3000) await delay(200);
+  await askNeighbour();
+}
+
 const visits = {
   scroll: () => scroll(17),
   fling: () => scroll(120),
@@ -196,12 +203,8 @@ const visits = {
     await delay(10_000);
     await askNeighbour();
   },
-  async phpBeyondDisk() {
-    Promise.allSettled(await downloadFromPhp(450, 200_000));
-    // The scripts stand still once the disk is full.
-    while (Date.now() - statSync('www/progress').mtimeMs < 3000) await delay(200);
-    await askNeighbour();
-  },
+  phpBeyondDisk: () => fillDisk(450),
+  phpFarBeyondDisk: () => fillDisk(4500),
   async path() {
     const path = '/img/https://example.com/a.jpg';
     assert.equal((await json(await get(path))).url, path);

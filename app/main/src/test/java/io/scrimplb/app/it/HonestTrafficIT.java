@@ -91,6 +91,7 @@ class HonestTrafficIT {
                     "phpBeyondDisk",
                     "php.test",
                     List.of(Proxy.SCRIMP))),
+            List.of(new Row("ten times as much from PHP", "phpFarBeyondDisk", "php.test", List.of(Proxy.SCRIMP))),
             List.of(new Row("scrolling that cancels 17 requests in 100 ms", "scroll", "app.test")),
             List.of(new Row("scrolling that cancels 120 requests in 100 ms", "fling", "app.test")),
             List.of(new Row("100 requests of 0.6 s", "burst", "app.test")));
