@@ -238,7 +238,7 @@ check_compose_reused_address() {
   sleep 2
   end=$((SECONDS + 5))
   while ((SECONDS < end)); do
-    same "the answer for the removed container" 502 "$(ask_site aa.example.com --output /dev/null --write-out '%{http_code}')"
+    same "the answer for the removed container" 503 "$(ask_site aa.example.com --output /dev/null --write-out '%{http_code}')"
   done
   ! type_on server 'scrimp status aa' | grep -w ok || fail "the status calls the removed container ok"
   await "bb at its new address" site_answers 'bb 200' bb.example.com --user anna:secret
