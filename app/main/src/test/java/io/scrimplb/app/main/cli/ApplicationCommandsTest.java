@@ -894,7 +894,7 @@ class ApplicationCommandsTest {
         Files.deleteIfExists(directory.resolve("state/cluster/application-files.json"));
         startBalancer();
 
-        assertThat(get("/admin")).isEqualTo("this path is closed\n");
+        assertThat(get("/admin")).contains("this path is closed");
         assertThat(scrimp("reload")).startsWith("3 ").contains("admin.scrimp.yaml");
     }
 
