@@ -6,6 +6,7 @@ import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RewrittenTarget;
+import io.scrimplb.proxy.filter.SharedServer;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderField;
@@ -290,9 +291,8 @@ final class DestinationCheck {
 
     /**
      * Returns whether {@code other} leads to the same server as this request, but under a different application name.
-     * If either application has no endpoints to compare, it counts as the same server, unless {@code other} is the root
-     * of another site and is not known to share its server. Otherwise a stopped application at {@code /} would lock all
-     * applications of its host.
+     * If either application has no endpoints to compare, we rely on a {@link SharedServer}, or guess from the URLs. For
+     * example, {@code /shop/admin} probably shares a server with {@code /shop/}.
      *
      * @param other the route to test, such as {@code /shop/admin}
      * @param ofSite the route that encloses it, such as {@code /shop/}
@@ -306,9 +306,7 @@ final class DestinationCheck {
         if (!ofOther.endpoints().isEmpty() && !own.endpoints().isEmpty()) {
             return ofOther.sharesProgramWith(own);
         }
-        return ofSite == null
-                || !ofSite.upstream().name().equals(ofOther.name())
-                || Objects.requireNonNull(other.filters()).sharesServer();
+        return isOwn(ofSite) || Objects.requireNonNull(other.filters()).sharesServer();
     }
 
     /**

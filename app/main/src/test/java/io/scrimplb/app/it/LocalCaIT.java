@@ -105,7 +105,7 @@ class LocalCaIT {
                   applications:
                     - {name: red, port: 3000, domains: [red.home.internal, "*.red.lan", red.example.com], password: "%2$s"}
                     - {name: admin, port: 3000, domains: open.lan, paths: /admin, password: "%2$s"}
-                    - {name: open, port: 3000, domains: open.lan}
+                    - {name: open, port: 3000, domains: [open.lan, public.lan]}
                     - {name: plain, port: 3000, domains: plain.lan, password: "%2$s", plain-http: true}
                 """.formatted(
                                 directory.resolve("state"), "anna:$2y$04$" + "a".repeat(53)))
@@ -118,10 +118,10 @@ class LocalCaIT {
         Waiting.until(
                 "HTTPS is on", () -> curl(home, "https://red.home.internal").contains(" 401"));
 
-        for (String place : List.of("red.home.internal/a?b", "x.red.lan/", "open.lan/admin")) {
+        for (String place : List.of("red.home.internal/a?b", "x.red.lan/", "open.lan/admin", "open.lan/Admin")) {
             assertThat(curl(home, "http://" + place)).startsWith("HTTP/1.1 301").contains("https://" + place);
         }
-        assertThat(curl(home, "http://open.lan")).startsWith("HTTP/1.1 200");
+        assertThat(curl(home, "http://public.lan")).startsWith("HTTP/1.1 200");
         assertThat(curl(home, "http://plain.lan")).startsWith("HTTP/1.1 401");
         assertThat(curl(home, "http://red.example.com")).startsWith("HTTP/1.1 401");
         assertThat(curl(home, "http://unknown.example.com")).startsWith("HTTP/1.1 404");

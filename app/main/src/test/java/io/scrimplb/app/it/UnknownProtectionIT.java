@@ -203,15 +203,16 @@ class UnknownProtectionIT {
         awaitStatus("lb1", "/v1/users", path.equals("/") ? 503 : 200);
     }
 
-    @Test
-    void aClosedRootLeavesTheOtherServersOfItsDomainAlone() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/cart"})
+    void aClosedRouteLeavesTheOtherServersOfItsDomainAlone(String path) throws Exception {
         int port = rig.closing(TestEndpoint.named("shop")).port();
         define("lb1", "shop", "\"port\": " + port + ", \"paths\": \"/shop\", \"strip-prefix\": true");
-        define("lb1", "admin", server() + ", " + ALLOW);
+        define("lb1", "admin", server() + ", \"paths\": \"" + path + "\", " + ALLOW);
         members.start("lb1");
-        awaitStatus("lb1", "/", 403);
+        awaitStatus("lb1", path, 403);
         Files.delete(members.applications("lb1").resolve("admin.json"));
-        awaitStatus("lb1", "/", 503);
+        awaitStatus("lb1", path, 503);
         assertThat(get("lb1", "/shop/cart").body()).isEqualTo("shop");
     }
 

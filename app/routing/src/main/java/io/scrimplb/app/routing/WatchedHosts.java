@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.model.schema.HostPort;
@@ -39,7 +39,7 @@ public final class WatchedHosts implements AutoCloseable {
      */
     static final Duration CONTAINER_WAIT = Duration.ofMillis(500);
 
-    /** Maximum number of lookups in progress. Each has a thread, so that a slow name does not delay the others. */
+    /** Maximum number of lookups in progress, for each kind of name. Each has a thread, so that a slow name delays no other. */
     private static final int MAX_LOOKUPS = 64;
 
     /** Selects the addresses to use from an answer. May block. */
@@ -65,31 +65,39 @@ public final class WatchedHosts implements AutoCloseable {
     private final Function<InetAddress, Optional<AddressRange>> containerNetworks;
     private final Worker timers;
     private final Executor lookups;
+    private final Executor containerLookups;
     private final Map<HostPort, Name> names = new HashMap<>();
     private final AtomicBoolean notificationDue = new AtomicBoolean();
+    private boolean closed;
     private volatile Runnable listener = () -> {};
 
     public WatchedHosts(HostLookup resolver, Choice choice) {
         this(
                 resolver,
                 choice,
-                ContainerGateways::networkOf,
+                ContainerBridges::networkOf,
                 Worker.named("names"),
-                new DiskQueue("names", DiskQueue.TIMEOUT, MAX_LOOKUPS));
+                new DiskQueue("names", DiskQueue.TIMEOUT, MAX_LOOKUPS),
+                new DiskQueue("container-names", DiskQueue.TIMEOUT, MAX_LOOKUPS));
     }
 
-    /** @param lookups runs the calls that block */
+    /**
+     * @param lookups runs the calls that block
+     * @param containerLookups runs those for the names of containers, which must not wait for a name server that is down
+     */
     public WatchedHosts(
             HostLookup resolver,
             Choice choice,
             Function<InetAddress, Optional<AddressRange>> containerNetworks,
             Worker timers,
-            Executor lookups) {
+            Executor lookups,
+            Executor containerLookups) {
         this.resolver = resolver;
         this.choice = choice;
         this.containerNetworks = containerNetworks;
         this.timers = timers;
         this.lookups = lookups;
+        this.containerLookups = containerLookups;
     }
 
     /** @param changed called with no lock held after one {@link Resolution} or several have changed */
@@ -118,12 +126,15 @@ public final class WatchedHosts implements AutoCloseable {
 
     /** Returns a future that completes when each followed name has been looked up once. */
     public synchronized CompletableFuture<?> firstLookups() {
-        return CompletableFuture.allOf(
-                names.values().stream().map(name -> name.firstLookup).toArray(CompletableFuture<?>[]::new));
+        return CompletableFuture.allOf(names.values().stream()
+                .filter(name -> !closed)
+                .map(name -> name.firstLookup)
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     @Override
     public synchronized void close() {
+        closed = true;
         listener = () -> {};
         names.values().forEach(name -> name.firstLookup.complete(false));
         timers.close();
@@ -152,7 +163,7 @@ public final class WatchedHosts implements AutoCloseable {
             Worker.Scheduled timeout = resolution.network().isPresent()
                     ? timers.after(CONTAINER_WAIT, () -> update(Resolution.UNKNOWN))
                     : Worker.Scheduled.NONE;
-            lookups.execute(() -> {
+            (mayBeContainer() ? containerLookups : lookups).execute(() -> {
                 try {
                     update(lookUp(timeout));
                 } finally {
@@ -172,10 +183,14 @@ public final class WatchedHosts implements AutoCloseable {
                 return new Resolution(chosen, same ? last.network() : containerNetworks.apply(chosen.get(0)), false);
             } catch (UnknownHostException e) {
                 timeout.cancel();
-                Resolution last = resolution;
-                boolean lasting = host.host().contains(".") && last.network().isEmpty();
-                return lasting ? new Resolution(last.addresses(), last.network(), true) : Resolution.UNKNOWN;
+                return mayBeContainer()
+                        ? Resolution.UNKNOWN
+                        : new Resolution(resolution.addresses(), Optional.empty(), true);
             }
+        }
+
+        private boolean mayBeContainer() {
+            return !host.host().contains(".") || resolution.network().isPresent();
         }
 
         private void update(Resolution next) {

@@ -46,6 +46,7 @@ class StaticBackendsTest {
                     StaticBackends::chooseFamily,
                     address -> Optional.of(containers).filter(network -> network.contains(address)),
                     timers,
+                    lookup -> lookups.execute(lookup),
                     lookup -> lookups.execute(lookup)),
             changes::add);
 
@@ -168,7 +169,9 @@ class StaticBackendsTest {
     void aSlowNameDoesNotDelayTheOthers() {
         var answered = new CompletableFuture<Boolean>();
         var latest = new AtomicReference<List<InetSocketAddress>>(List.of());
-        String[] names = IntStream.range(0, 20).mapToObj(i -> "slow" + i).toArray(String[]::new);
+        String[] names = IntStream.range(0, 100)
+                .mapToObj(i -> i < 20 ? "slow" + i : "slow" + i + ".test")
+                .toArray(String[]::new);
         names[10] = "shop";
         dns.put("shop", List.of("192.0.2.1"));
         try (var tested = new StaticBackends(

@@ -4,7 +4,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.seed.address.HostAddresses;
@@ -157,7 +157,7 @@ final class AdminHandler {
 
     /** A container's health check connects to the container's own address, if the server listens only there. */
     private static boolean isOnThisMachine(InetAddress client) {
-        return client.isLoopbackAddress() || (ContainerGateways.IS_BRIDGED && HostAddresses.isLocal(client));
+        return client.isLoopbackAddress() || (ContainerBridges.IS_BRIDGED && HostAddresses.isLocal(client));
     }
 
     private Reply withSocketIfRefused(Reply reply) {

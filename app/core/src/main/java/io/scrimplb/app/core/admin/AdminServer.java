@@ -17,7 +17,7 @@ import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.seed.address.HostAddresses;
@@ -271,7 +271,7 @@ public final class AdminServer implements AutoCloseable {
 
         @Override
         protected void initChannel(Channel channel) {
-            if (ContainerGateways.IS_BRIDGED && isFromOtherNetwork(channel)) {
+            if (ContainerBridges.IS_BRIDGED && isFromOtherNetwork(channel)) {
                 var unused = channel.close();
                 return;
             }

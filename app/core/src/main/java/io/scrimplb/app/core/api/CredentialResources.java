@@ -11,7 +11,7 @@ import io.scrimplb.app.core.config.TokenFlags;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.IssuedCredential;
 import io.scrimplb.app.model.problem.Installation;
@@ -252,7 +252,7 @@ public final class CredentialResources {
     /** Returns the addresses for an invitation, or an empty list to use the advertised addresses. */
     private List<Seed> hosts(Role role, Optional<String> given) {
         LoadedConfig config = loaded.get();
-        if (!ContainerGateways.IS_BRIDGED || config.isSet("advertise-address") || config.isSet("resolver")) {
+        if (!ContainerBridges.IS_BRIDGED || config.isSet("advertise-address") || config.isSet("resolver")) {
             return given.map(TokenFlags::hosts).orElse(List.of());
         }
         String unknown = "this container does not know the address of its machine; ";

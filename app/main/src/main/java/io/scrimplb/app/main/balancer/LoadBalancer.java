@@ -8,7 +8,7 @@ import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.handover.HandoverState;
 import io.scrimplb.app.core.process.handover.Successor;
@@ -94,7 +94,7 @@ public final class LoadBalancer implements RunningRole {
                 .withTransport(settings.transport())
                 .withTokens(ClusterSetup.endpointTokens(identity.original()))
                 .withAccessLog(accessLog));
-        if (ContainerGateways.IS_BRIDGED) {
+        if (ContainerBridges.IS_BRIDGED) {
             proxy.setRelays(new Gateways()::contains);
         }
         proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());

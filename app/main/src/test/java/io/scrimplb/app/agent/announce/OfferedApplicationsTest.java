@@ -43,6 +43,7 @@ final class OfferedApplicationsTest {
                     OfferedApplications::chooseAddress,
                     address -> Optional.empty(),
                     lookups,
+                    Runnable::run,
                     Runnable::run),
             Optional.empty(),
             null,

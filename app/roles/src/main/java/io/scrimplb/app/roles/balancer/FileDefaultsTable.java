@@ -101,22 +101,22 @@ final class FileDefaultsTable implements Feature {
         if (hashes.equals(storage.get(id).map(FileDefaults::hashes).orElse(List.of()))) {
             return List.of();
         }
-        long stamp = roster.stampAfter(latest().map(FileDefaults::stampMillis).orElse(0L));
+        long stamp = roster.stampAfter(storage.values().stream()
+                .mapToLong(FileDefaults::stampMillis)
+                .max()
+                .orElse(0));
         return List.of(new FileDefaults(
                 id, machine, config.loaded().setAmong(ApplicationDefaults.ACCESS_KEYS), hashes, stamp));
     }
 
-    private Optional<FileDefaults> latest() {
-        return storage.values().stream().max(FileDefaults.OLDEST_FIRST);
-    }
-
-    private Optional<FileDefaults> required() {
-        return latest().filter(entry -> !entry.id().equals(id));
+    private List<FileDefaults> required() {
+        return FileDefaults.binding(storage.values(), id);
     }
 
     private Optional<Problem> problem() {
-        return required()
+        return required().stream()
                 .filter(entry -> entry.isMissingFrom(ownDefaults(), config.shared()))
+                .findFirst()
                 .map(entry -> RoutingProblem.DEFAULT_FILTERS_MISSING.about(
                         machine, arg("other", entry.machine()), arg("keys", String.join(" and ", entry.keys()))));
     }

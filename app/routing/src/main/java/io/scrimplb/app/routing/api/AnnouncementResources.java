@@ -11,7 +11,7 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.application.AnnouncementRequest;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.schema.BadValueException;
@@ -167,7 +167,7 @@ public final class AnnouncementResources {
 
     /** Docker relays a published port from the container's gateway, and Podman from the container's own address. */
     private static boolean isRelay(InetAddress client) {
-        return new Gateways().contains(client) || (ContainerGateways.IS_BRIDGED && HostAddresses.isLocal(client));
+        return new Gateways().contains(client) || (ContainerBridges.IS_BRIDGED && HostAddresses.isLocal(client));
     }
 
     private Reply end(AdminRequest request) throws IOException {

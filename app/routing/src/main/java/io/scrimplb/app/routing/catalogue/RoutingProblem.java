@@ -276,7 +276,8 @@ public enum RoutingProblem implements ProblemCode {
             "The configuration file of {other} restricts access to all applications with {keys}, and this load"
                     + " balancer has no such setting.",
             "Copy the setting to the configuration of {name} and run 'scrimp reload', or share it in the"
-                    + " document defaults/applications.")),
+                    + " document defaults/applications. To serve without it, remove it on {other}, or if that is gone,"
+                    + " copy it, reload, and remove it again.")),
     NEVER_CAUGHT_UP(error(
             "load balancer",
             "The load balancer {name} answers every request with 503",
@@ -288,7 +289,7 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} answers 503 at {machine}",
             "That load balancer may lack the application's protection.",
-            "Solve the problem of that load balancer.")),
+            "Run 'scrimp status' to see what the load balancer {machine} needs.")),
     BALANCER_GONE(warning(
                     "load balancer",
                     "The load balancer {name} is gone",

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.planner;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;
@@ -143,7 +143,7 @@ public record InquiryAnswer(Plan plan, Source requester) {
         if (!own.answers()) {
             notes.add("clients get 503 until the container " + wanted.endpointName() + " is running and healthy");
         }
-        if (ContainerGateways.IS_BRIDGED && port.number() != 80 && port.number() != 443) {
+        if (ContainerBridges.IS_BRIDGED && port.number() != 80 && port.number() != 443) {
             String mapping = port.number() + ":" + port.number() + (port.udp() ? "/udp" : "");
             notes.add("the container must publish this port: " + Installation.overrideAdvice("ports", mapping));
         }

@@ -108,10 +108,16 @@ final class Listeners {
     /** Sends the clients of local names to HTTPS if they must log in. The port serves its other routes as before. */
     private void redirectLocalLogins(int port) {
         SortedMap<Route, Target> onPort = at(port);
-        if (isEncrypted(port) || onPort.keySet().stream().noneMatch(this::needsLocalHttps)) {
+        // The other routes of such a host ask for the password too, at other spellings of the protected path.
+        Set<String> hosts = onPort.keySet().stream()
+                .filter(route -> mayRedirect(route) && hasLogin(route))
+                .map(Route::host)
+                .collect(Collectors.toSet());
+        if (isEncrypted(port) || hosts.isEmpty()) {
             return;
         }
-        onPort.forEach((route, target) -> routes.put(route, new Target(target.upstream(), !needsLocalHttps(route))));
+        onPort.forEach((route, target) -> routes.put(
+                route, new Target(target.upstream(), !(hosts.contains(route.host()) && mayRedirect(route)))));
         listeners.put(
                 ListenPort.tcp(port),
                 new HttpListenerSpec(
@@ -123,14 +129,19 @@ final class Listeners {
                         Optional.empty()));
     }
 
-    private boolean needsLocalHttps(Route route) {
+    private boolean mayRedirect(Route route) {
         MergedApplication application = assignment.served().get(route);
         Target copy = localHttps.get(route.withPort(tls.httpsPort()));
-        if (application == null || copy == null || copy.upstream().equals(RouteSpec.NOBODY)) {
-            return false;
-        }
-        ApplicationSettings settings = application.first().settings();
-        return AuthSpec.protects(settings.filters(), List.of(route.host())) && !wantsPlainHttp(settings);
+        return application != null
+                && copy != null
+                && !copy.upstream().equals(RouteSpec.NOBODY)
+                && !wantsPlainHttp(application.first().settings());
+    }
+
+    private boolean hasLogin(Route route) {
+        MergedApplication application = assignment.served().get(route);
+        return application != null
+                && AuthSpec.protects(application.first().settings().filters(), List.of(route.host()));
     }
 
     private void add(Route route, String upstream) {

@@ -104,7 +104,7 @@ public final class Registry {
     private List<Application> invalidStaticBackends = List.of();
     private Predicate<MemberFacts> admitted = facts -> true;
     private Consumer<List<Guard>> guardListener = changes -> {};
-    private Optional<FileDefaults> requiredDefaults = Optional.empty();
+    private List<FileDefaults> requiredDefaults = List.of();
     private boolean caughtUp = true;
     private boolean accepting = true;
     private boolean viewed;
@@ -178,9 +178,8 @@ public final class Registry {
                 .filter(known -> !known.isBackend())
                 .map(known -> Branch.nameOf(known.member()))
                 .collect(Collectors.toSet());
-        boolean lacksDefaults = requiredDefaults
-                .filter(required -> required.isMissingFrom(policy.claims().defaults(), policy.shared()))
-                .isPresent();
+        boolean lacksDefaults = requiredDefaults.stream()
+                .anyMatch(required -> required.isMissingFrom(policy.claims().defaults(), policy.shared()));
         var settings = new PlanSettings(
                 policy, addresses, material, ownCluster, Set.copyOf(unreachable), caughtUp && !lacksDefaults);
         Instant now = clock.instant();
@@ -505,8 +504,8 @@ public final class Registry {
         return invalidateIf(changed);
     }
 
-    /** Sets the filters that another load balancer applies to all applications. Without them, all routes are closed. */
-    public boolean requireDefaults(Optional<FileDefaults> required) {
+    /** Sets the filters that other load balancers apply to all applications. Without them, all routes are closed. */
+    public boolean requireDefaults(List<FileDefaults> required) {
         requiredDefaults = required;
         return invalidateIf(true);
     }

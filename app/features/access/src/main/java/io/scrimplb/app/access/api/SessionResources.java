@@ -11,7 +11,7 @@ import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.core.api.ReplicatedReply;
 import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
 import io.scrimplb.app.model.problem.Installation;
@@ -311,7 +311,7 @@ public final class SessionResources {
                             + " needs a certificate)"));
         }
         if (published.isEmpty()
-                && ContainerGateways.IS_BRIDGED
+                && ContainerBridges.IS_BRIDGED
                 && admin.orElseThrow().getAddress().isLoopbackAddress()) {
             return now(Reply.text(
                     409,
@@ -362,7 +362,7 @@ public final class SessionResources {
 
     /** A container's port is published on the loopback address of its host. */
     private static InetSocketAddress reachable(InetSocketAddress bound) {
-        return bound.getAddress().isAnyLocalAddress() || ContainerGateways.IS_BRIDGED
+        return bound.getAddress().isAnyLocalAddress() || ContainerBridges.IS_BRIDGED
                 ? new InetSocketAddress("127.0.0.1", bound.getPort())
                 : bound;
     }

@@ -6,7 +6,7 @@ import io.scrimplb.app.agent.deploy.Deploys;
 import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.config.application.ApplicationFile;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.SocketTable;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.Announcement;
@@ -336,7 +336,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 throw new RefusedException(application.name() + " is already defined in "
                         + home.get().path());
             }
-            if (ContainerGateways.IS_BRIDGED
+            if (ContainerBridges.IS_BRIDGED
                     && (change.setsTarget() || change.replaces().isPresent())) {
                 checkOutsideContainer(application);
             }

@@ -7,7 +7,7 @@ import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.agent.deploy.Overlay;
 import io.scrimplb.app.agent.deploy.Service;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.Problems;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -349,7 +349,7 @@ final class OfferedApplications {
         WatchedHosts.Resolution resolution = hosts.resolution(new HostPort(host, application.applicationPort()));
         Optional<InetAddress> address = resolution.addresses().stream().findFirst();
         if (resolution.failing()) {
-            AgentProblem unknown = ContainerGateways.IS_BRIDGED
+            AgentProblem unknown = ContainerBridges.IS_BRIDGED
                     ? AgentProblem.APPLICATION_HOST_OUTSIDE_NETWORK
                     : AgentProblem.APPLICATION_HOST_UNKNOWN;
             AgentProblem code = address.isPresent() ? AgentProblem.APPLICATION_HOST_STALE : unknown;

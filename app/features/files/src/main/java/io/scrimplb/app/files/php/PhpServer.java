@@ -18,6 +18,7 @@ import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
+import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.UnixSockets;
 import io.scrimplb.io.IoErrorText;
@@ -36,15 +37,16 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,6 +68,7 @@ public final class PhpServer {
     private final DiskQueue disk;
     private final TemporaryFiles temporary;
     private final PhpWorkers workers;
+    private final WatchedHosts hosts = new WatchedHosts(InetAddress::getAllByName, (answer, present, port) -> answer);
     private final ApplicationProblem ofConnection;
     private final ApplicationProblem ofUploads;
 
@@ -182,7 +185,7 @@ public final class PhpServer {
                         (Channel channel) ->
                                 await.accept(bootstrap(call, () -> channel).register()),
                         failed)
-                : disk.submit(call, this::resolveHost, hosts -> connectToAny(call, hosts, await), failed);
+                : disk.submit(call, this::resolveHost, found -> connectToAny(call, found, await), failed);
         call.onClose(ticket::cancel);
     }
 
@@ -210,12 +213,24 @@ public final class PhpServer {
         }
     }
 
-    /** Looks up the host of php-fpm, which may block. */
+    /** Returns the addresses of php-fpm. Blocks until its host has been looked up for the first time. */
     private List<InetSocketAddress> resolveHost() throws IOException {
         InetSocketAddress host = (InetSocketAddress) address;
-        return Stream.of(InetAddress.getAllByName(host.getHostString()))
-                .map(found -> new InetSocketAddress(found, host.getPort()))
+        var name = new HostPort(host.getHostString(), host.getPort());
+        hosts.follow(Set.of(name));
+        hosts.firstLookups().join();
+        List<InetAddress> found = hosts.resolution(name).addresses();
+        if (found.isEmpty()) {
+            throw new UnknownHostException(name.host());
+        }
+        return found.stream()
+                .map(each -> new InetSocketAddress(each, name.port()))
                 .toList();
+    }
+
+    /** Stops following the host name. Requests in progress use its last addresses. */
+    public void close() {
+        hosts.close();
     }
 
     /** Tries the addresses in order, and passes on the successful attempt or else the last. */

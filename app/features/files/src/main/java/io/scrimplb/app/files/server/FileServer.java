@@ -96,5 +96,6 @@ final class FileServer implements DirectoryServer {
     @Override
     public void close() {
         cache.removeAll(site);
+        site.php().ifPresent(PhpServer::close);
     }
 }

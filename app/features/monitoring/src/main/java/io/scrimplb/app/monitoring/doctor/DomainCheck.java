@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.process.ContainerGateways;
+import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
@@ -108,13 +108,13 @@ final class DomainCheck {
                         .orElseThrow();
                 // The domain points to an unfamiliar address, which is fine if we are behind a NAT gateway. We rule out
                 // NAT if that address is private and we are not in a container, or if we have our own public address.
-                boolean known = (PrivateAddresses.isPrivate(other) && !ContainerGateways.IS_BRIDGED)
+                boolean known = (PrivateAddresses.isPrivate(other) && !ContainerBridges.IS_BRIDGED)
                         || own.stream().anyMatch(ours -> !PrivateAddresses.isPrivate(ours) && sameFamily(ours, other));
                 (known ? foreign : translated).add(domain + " (" + other.getHostAddress() + ")");
             }
         });
         String wanted = own.stream()
-                .filter(address -> !ContainerGateways.IS_BRIDGED || !PrivateAddresses.isPrivate(address))
+                .filter(address -> !ContainerBridges.IS_BRIDGED || !PrivateAddresses.isPrivate(address))
                 .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
                 .findFirst()
                 // Strip the zone ID, which cannot appear in a DNS record.

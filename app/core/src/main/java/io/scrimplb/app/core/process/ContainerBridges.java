@@ -9,14 +9,14 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** What this process can tell about the networks of a container engine. */
-public final class ContainerGateways {
+public final class ContainerBridges {
     /** Whether the image runs in a network of its own, and not in the host's. Its entry script finds that out. */
     public static final boolean IS_BRIDGED = Boolean.getBoolean("scrimp.bridged");
 
     /** The bridges that Docker and Podman create on a host. */
     private static final Pattern BRIDGE = Pattern.compile("docker.*|br-[0-9a-f]{12}|(cni-)?podman.*");
 
-    private ContainerGateways() {}
+    private ContainerBridges() {}
 
     /** Returns the container network that this process shares with an address, if any. Reads the network interfaces. */
     public static Optional<AddressRange> networkOf(InetAddress address) {
