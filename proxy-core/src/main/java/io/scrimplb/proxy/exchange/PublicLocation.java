@@ -99,21 +99,18 @@ final class PublicLocation implements ResponseStage {
         }
     }
 
-    /** An endpoint on this machine, or at the end of a tunnel, knows itself by a loopback address. */
+    /** An endpoint at the end of a tunnel knows itself as 127.0.0.1. "localhost" may mean the browser's machine. */
     private boolean isEndpoint(String named, int defaultPort) {
         int colon = named.lastIndexOf(':');
         boolean hasPort = colon > named.lastIndexOf(']');
         String host = hasPort ? named.substring(0, colon) : named;
         String port = hasPort ? named.substring(colon + 1) : Integer.toString(defaultPort);
-        InetAddress address = host.equalsIgnoreCase("localhost")
-                ? InetAddress.getLoopbackAddress()
-                : NetUtil.createInetAddressFromIpAddressString(host);
+        InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         if (address == null || endpoint == null || !port.equals(Integer.toString(endpoint.getPort()))) {
             return false;
         }
         InetAddress own = endpoint.getAddress();
-        return address.equals(own)
-                || (address.isLoopbackAddress() && (own.isLoopbackAddress() || TunnelAddress.is(own)));
+        return address.equals(own) || (TunnelAddress.is(own) && host.equals("127.0.0.1"));
     }
 
     /** Accepts port 80 and the port that the client used. Any other port may belong to a service without TLS. */

@@ -198,7 +198,9 @@ class DynamicHeadersTest {
     @CsvSource(textBlock = """
         http://127.0.0.1:PORT/login?a#b,  ://a.test:81/app/login?a#b
         https://127.0.0.1:PORT/login,     ://a.test:81/app/login
-        http://LOCALHOST:PORT,            ://a.test:81/app/
+        http://127.0.0.1:PORT,            ://a.test:81/app/
+        http://localhost:PORT/callback,
+        http://[::1]:PORT/callback,
         http://127.0.0.1:1/callback,
         http://127.0.0.1/login,
         http://192.0.2.1:PORT/login,

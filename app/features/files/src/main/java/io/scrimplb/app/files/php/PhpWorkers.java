@@ -59,6 +59,7 @@ public final class PhpWorkers {
         private volatile boolean relieved;
 
         private boolean mayBeWaiting = true;
+        private boolean lost;
         private @Nullable Future<?> timer;
 
         private Request(PhpServer site, SocketAddress pool, LoopCall call, Runnable retryStorage) {
@@ -74,6 +75,20 @@ public final class PhpWorkers {
                 blocked.add(this);
             } else {
                 blocked.remove(this);
+            }
+            endIfLost();
+        }
+
+        private void lose() {
+            lost = true;
+            stopWaiting();
+            endIfLost();
+        }
+
+        /** A script that has printed nothing may be at work on an order, so it ends only if it needs storage too. */
+        private void endIfLost() {
+            if (lost && storedBytes > 0) {
+                call.reply(ResourceTotal.EVICTED);
             }
         }
 
@@ -127,11 +142,12 @@ public final class PhpWorkers {
             List<Request> losers = relieved ? List.of() : losers();
             if (!losers.isEmpty()) {
                 ofPool(requests).forEach(other -> other.relieved = true);
+                holder.site().log("all workers are busy and the disk is full; ending one client's slow downloads");
             }
             for (Request loser : losers) {
                 requests.remove(loser);
                 blocked.remove(loser);
-                loser.call.execute(() -> loser.call.reply(ResourceTotal.EVICTED));
+                loser.call.execute(loser::lose);
             }
         }
 
@@ -141,7 +157,7 @@ public final class PhpWorkers {
 
         /** Returns the requests of the largest holder, unless that is this request's own or the storage suffices. */
         private List<Request> losers() {
-            List<Request> all = ofPool(blocked).isEmpty() ? List.of() : ofPool(requests);
+            List<Request> all = ofPool(blocked).isEmpty() ? List.of() : List.copyOf(requests);
             if (all.isEmpty()) {
                 return List.of();
             }

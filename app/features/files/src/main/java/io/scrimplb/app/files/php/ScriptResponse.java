@@ -20,12 +20,6 @@ import java.util.Optional;
  */
 final class ScriptResponse {
 
-    /**
-     * Maximum size of the temporary file of one response, as in nginx. When the file is full, the script must wait for
-     * the client to read.
-     */
-    private static final long MAX_FILE_BYTES = 1L << 30;
-
     private enum Output {
         OPEN,
         COMPLETE,
@@ -123,9 +117,7 @@ final class ScriptResponse {
 
     /** Returns whether the script has to wait for its client, because no more of its output can be stored. */
     boolean lacksStorage() {
-        return output == Output.OPEN
-                && !body.isEmpty()
-                && (body.writeFailure() != null || body.fileBytes() >= MAX_FILE_BYTES);
+        return output == Output.OPEN && !body.isEmpty() && body.writeFailure() != null;
     }
 
     /** Lets the next {@link #deliver} try the storage again. */
@@ -201,7 +193,7 @@ final class ScriptResponse {
             return;
         }
         if (!body.isEmpty()) {
-            if (head.allowsBuffering() && body.fileBytes() < MAX_FILE_BYTES) {
+            if (head.allowsBuffering()) {
                 body.spill();
             }
             if (!call.isWritable()) {

@@ -431,9 +431,9 @@ final class PhpServerTest {
         return client;
     }
 
-    /** The last rows fit into the storage, or exceed the limit for one response. */
+    /** The last row fits into the storage. */
     @ParameterizedTest
-    @CsvSource({"0, 400, 5", "20, 400, 5", "20, 40000, 50", "400, 4000, 5", "400, 400, 5", "4000, 40000, 1"})
+    @CsvSource({"0, 400, 5", "20, 400, 5", "20, 40000, 50", "400, 4000, 5", "400, 400, 5"})
     @Tag(Part.TIMING)
     void slowDownloadsOfOneClientCannotKeepAnotherFromAWorker(long mebibytes, int pieces, int downloads)
             throws Exception {
@@ -461,6 +461,22 @@ final class PhpServerTest {
 
         readLargeResponse(smaller);
         assertThatThrownBy(() -> readLargeResponse(largest)).isInstanceOfAny(IOException.class, AssertionError.class);
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void theLargestHolderStillGetsTheAnswerOfARunningScript() throws Exception {
+        start(8 * MIB);
+        startWorkers(2);
+        download("192.0.2.1", PIECES);
+        await().until(() -> temporary.usedBytes() > 5 * MIB);
+
+        try (RawHttp running = begin("GET /?slow", "X-Forwarded-For: 192.0.2.1")) {
+            await().until(() -> started.get() == 2);
+            assertThat(download("192.0.2.2", 1).reply().body()).isEqualTo(piece(0));
+
+            assertThat(running.reply().status()).isEqualTo(200);
+        }
     }
 
     @Test
