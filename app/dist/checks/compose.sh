@@ -267,7 +267,7 @@ check_compose_protection() {
   quietly type_on server 'scrimp ban 172.16.0.0/12 fd5c:a11b:7e3d::/48'
   via="[$public6]" quietly site_answers '0.0.0.0 200' echo.example.com
   follow_compose IPv6
-  via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8:0:0:0:0:0:1 200' echo.example.com
+  via="[$public6]" await "the address of an IPv6 client" site_answers '2001:db8::1 200' echo.example.com
   say "passwords and mounted files work; the gateway is neither private nor banned; IPv6 addresses are preserved"
 }
 

@@ -144,7 +144,7 @@ public final class FleetModule implements FeatureModule {
                         balancer.peers(),
                         balancer.roster(),
                         dns::canServe,
-                        () -> balancer.routing().registry().hasLostApplication(),
+                        () -> balancer.routing().registry().lostApplications(),
                         dns::addressesChanged,
                         balancer.proxy().traffic(),
                         balancer.state().path());

@@ -275,7 +275,7 @@ public final class BalancerCore {
         var rollouts = new RolloutService(
                 control,
                 registry.rollouts(),
-                new VersionMeter(proxy, () -> control.status().registry().applications()),
+                new VersionMeter(proxy, () -> control.status().registry().applications(), conditions::held),
                 peers,
                 roster,
                 new SavedRollouts(files, mark),

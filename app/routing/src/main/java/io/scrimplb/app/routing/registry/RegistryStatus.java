@@ -83,15 +83,16 @@ public record RegistryStatus(
                 .toList();
     }
 
-    /** Returns whether an application depends only on members that have left or do not respond, and are out of reach. */
-    public boolean hasLostApplication() {
+    /** Counts the applications that depend only on members that have left or do not respond, and are out of reach. */
+    public int lostApplications() {
         Set<String> suspected = members.stream()
                 .filter(member -> member.condition() == MemberStatus.Condition.SUSPECTED)
                 .map(MemberStatus::handle)
                 .collect(Collectors.toSet());
-        return applications.stream()
-                .anyMatch(application -> application.endpoints().isEmpty()
+        return (int) applications.stream()
+                .filter(application -> application.endpoints().isEmpty()
                         ? application.forgottenAt() != null
-                        : application.endpoints().stream().allMatch(endpoint -> suspected.contains(endpoint.member())));
+                        : application.endpoints().stream().allMatch(endpoint -> suspected.contains(endpoint.member())))
+                .count();
     }
 }

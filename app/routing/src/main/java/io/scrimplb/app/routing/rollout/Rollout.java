@@ -163,10 +163,10 @@ final class Rollout {
         Outage outage = outage(traffic);
         downFor = outage == Outage.FAILED ? downFor.plus(elapsed) : Duration.ZERO;
         boolean crashed = downFor.compareTo(GRACE) >= 0 && !reports.summary().mayAnswerElsewhere();
-        if (outage == Outage.DRAINED || crashed) {
+        if ((outage == Outage.DRAINED || crashed) && !traffic.isHeld(application)) {
             // Only an operator brings back a version that was replaced.
             plan().successors().stream()
-                    .filter(entry -> outage == Outage.DRAINED || entry.role() == RolloutPlan.Role.WAITING)
+                    .filter(entry -> entry.role() == RolloutPlan.Role.WAITING)
                     .filter(entry -> traffic.outage(application, entry.version()) == Outage.NONE)
                     .findFirst()
                     .ifPresent(entry -> change(RolloutAction.takenOver(state(), plan(), entry.version(), now)));

@@ -69,6 +69,7 @@ final class RolloutPlanner {
             together.forEach(version -> all.computeIfAbsent(version, v -> OfferedVersion.elsewhere(v, together)));
         }
         ApplicationVersion running = all.values().stream()
+                .filter(offer -> servedElsewhere.contains(offer.version()) || !needsPromotion(offer, state, down))
                 .map(OfferedVersion::version)
                 .filter(version -> !state.isMarked(version, Mark.Kind.ROLLED_BACK))
                 .min(successorOrder(state, before, servedElsewhere))
@@ -91,7 +92,8 @@ final class RolloutPlanner {
                                 .thenComparing(successors(state, current))))
                 .forEach(planner::admit);
         offered.stream()
-                .filter(offer -> !planner.admitted.stream().allMatch(offer::isCompatibleWith))
+                .filter(offer -> !planner.admitted.stream().allMatch(offer::isCompatibleWith)
+                        || (planner.admitted.isEmpty() && needsPromotion(offer, state, down)))
                 .forEach(offer -> planner.incompatible.add(offer.version()));
         // No takeover will come while other load balancers can reach the active version.
         boolean mayEnd = (!planner.admitted.removeIf(OfferedVersion::isElsewhere) || crashed.isPresent())
@@ -103,6 +105,17 @@ final class RolloutPlanner {
         // client could reach a standby version without passing its access filters.
         Optional<HashKey> pin = planner.admitted.isEmpty() ? Optional.empty() : pin(offered);
         return planner.result(mayEnd, pin);
+    }
+
+    /** Returns whether an incompatible version has replaced this one, and the operator has not taken that back. */
+    private static boolean needsPromotion(OfferedVersion offer, RolloutState state, List<OfferedVersion> down) {
+        OfferedVersion current = down.stream()
+                .filter(stopped -> stopped.version().equals(state.current()))
+                .findFirst()
+                .orElseGet(() -> OfferedVersion.elsewhere(state.current(), List.of()));
+        return state.isMarked(offer.version(), Mark.Kind.REPLACED)
+                && state.mark(state.current()).isEmpty()
+                && !offer.isCompatibleWith(current);
     }
 
     /**

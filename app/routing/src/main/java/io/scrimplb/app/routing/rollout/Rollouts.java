@@ -75,6 +75,11 @@ public final class Rollouts {
             return hasStopped(application, version) ? Outage.FAILED : Outage.NONE;
         }
 
+        /** Returns whether a backend holds the application's requests, because it is deploying or waking it. */
+        default boolean isHeld(String application) {
+            return false;
+        }
+
         /** Returns the number of successful requests to a version's current endpoints. */
         default long goodResponses(String application, ApplicationVersion version) {
             return 0;

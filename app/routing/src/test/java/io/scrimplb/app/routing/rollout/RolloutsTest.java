@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings.Prefer;
+import io.scrimplb.app.routing.rollout.Rollouts.Outage;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
 import io.scrimplb.testing.Part;
@@ -12,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,8 +76,14 @@ class RolloutsTest {
         assertThat(a.plan().split().groups())
                 .filteredOn(SplitSpec.Group::waits)
                 .allMatch(SplitSpec.Group::incompatible);
+        assertThat(a.sees(old).pass(Duration.ofHours(1)).roles()).isEqualTo(old + " replaced");
+        assertThat(a.plan().split().groups())
+                .filteredOn(SplitSpec.Group::waits)
+                .allMatch(SplitSpec.Group::incompatible);
+        run(a.sees(old, next), 5, outages(version -> version.equals(next) ? Outage.DRAINED : Outage.NONE, false));
+        assertThat(a.plan().current().text()).isEqualTo(next);
 
-        a.decide(RolloutAction.PROMOTE, old);
+        a.sees(old, "!" + next).decide(RolloutAction.PROMOTE, old);
         assertThat(a.roles()).isEqualTo(old + " serving");
     }
 
@@ -88,22 +96,40 @@ class RolloutsTest {
         "DRAINED, UNPROVEN, 600, 1.0.0",
         "FAILED, FAILED, 600, 1.0.0"
     })
-    void onlyAWorkingVersionTakesOver(Rollouts.Outage old, Rollouts.Outage next, int seconds, String current) {
+    void onlyAWorkingVersionTakesOver(Outage old, Outage next, int seconds, String current) {
         a.sees("1.0.0").sees("1.0.0", "2.0.0");
 
-        run(a, seconds, new Rollouts.Traffic() {
+        run(a, seconds, outages(version -> version.equals("1.0.0") ? old : next, false));
+
+        assertThat(a.plan().current().text()).isEqualTo(current);
+    }
+
+    @Test
+    void noVersionTakesOverDuringADeploy() {
+        a.sees("1.0.0").sees("1.0.0", "2.0.0").sees("!1.0.0", "2.0.0");
+
+        run(a, 60, outages(version -> Outage.NONE, true));
+
+        assertThat(a.sees("1.0.0", "2.0.0").roles()).isEqualTo("1.0.0 serving, 2.0.0 waiting");
+    }
+
+    private static Rollouts.Traffic outages(Function<String, Outage> byVersion, boolean held) {
+        return new Rollouts.Traffic() {
             @Override
             public VersionSample take(String application, ApplicationVersion version) {
                 return VersionSample.EMPTY;
             }
 
             @Override
-            public Rollouts.Outage outage(String application, ApplicationVersion version) {
-                return version.text().equals("1.0.0") ? old : next;
+            public Outage outage(String application, ApplicationVersion version) {
+                return byVersion.apply(version.text());
             }
-        });
 
-        assertThat(a.plan().current().text()).isEqualTo(current);
+            @Override
+            public boolean isHeld(String application) {
+                return held;
+            }
+        };
     }
 
     @Test
@@ -197,7 +223,7 @@ class RolloutsTest {
     @Test
     void anOldPromotionOpensNoGateLater() throws Exception {
         a.sees("2.4.2").sees("2.4.2", "2.5.1").decide(RolloutAction.PROMOTE, "2.5.1");
-        a.sees("2.4.2").pass(Rollout.GRACE);
+        a.sees("2.4.2").decide(RolloutAction.PROMOTE, "2.4.2");
 
         assertThat(a.sees("2.4.2", "2.5.1").roles()).isEqualTo("2.4.2 serving, 2.5.1 waiting");
     }

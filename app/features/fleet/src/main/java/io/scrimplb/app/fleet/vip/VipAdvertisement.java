@@ -13,7 +13,7 @@ import io.scrimplb.app.core.peers.Codec;
  * @param use how much clients have used the address while the sender held it
  * @param replaced whether the sender is about to hand over to a new process
  * @param taking whether the sender's hook program is still moving the address
- * @param cutOff whether the sender cannot reach the backends of some application
+ * @param lostApplications the number of applications whose backends the sender cannot reach
  * @param claims how many times the sender has taken or announced the address. An increase means that traffic may have
  *     moved to the sender
  */
@@ -26,7 +26,7 @@ record VipAdvertisement(
         boolean replaced,
         boolean taking,
         @JsonInclude(JsonInclude.Include.NON_DEFAULT) int claims,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean cutOff) {
+        @JsonInclude(JsonInclude.Include.NON_DEFAULT) int lostApplications) {
     static final Codec<VipAdvertisement> CODEC = Codec.of(VipAdvertisement.class);
 
     /**

@@ -115,8 +115,10 @@ final class VipElection {
 
     private final Queue<Long> reminders = new ArrayDeque<>();
     private boolean fit;
-    private boolean cutOff;
-    private long cutOffSince;
+    private int lostApplications;
+    /** When no fit peer last reached more applications than this member. */
+    private long reachedMostAt;
+
     private boolean holds;
     private int claims;
     private Use use = Use.NONE;
@@ -171,6 +173,7 @@ final class VipElection {
     void start(long now) {
         listenUntil = now + SILENCE_NANOS;
         holderLastSeen = now - 3 * SILENCE_NANOS;
+        reachedMostAt = now;
         tickedNanos = now;
     }
 
@@ -179,6 +182,7 @@ final class VipElection {
         tickedNanos = now;
         holds = true;
         use = inherited;
+        reachedMostAt = now;
         nextOffer = now;
     }
 
@@ -238,18 +242,11 @@ final class VipElection {
     }
 
     /**
-     * Sets whether this member cannot reach the backends of some application. It still serves the rest, so it gives way
-     * only to a peer that reaches them all.
+     * Sets the number of applications whose backends this member cannot reach. It still serves the rest, so it gives way
+     * only to a peer that has lost fewer.
      */
-    void setCutOff(boolean lost, long now) {
-        cutOffSince = cutOff ? cutOffSince : now;
-        cutOff = lost;
-    }
-
-    private boolean givesWay(long now) {
-        return cutOff
-                && now - cutOffSince >= CUT_OFF_NANOS
-                && others.values().stream().map(Received::advertisement).anyMatch(peer -> peer.fit() && !peer.cutOff());
+    void setLostApplications(int count) {
+        lostApplications = count;
     }
 
     void probed(boolean answered) {
@@ -265,7 +262,12 @@ final class VipElection {
     Step tick(String self, boolean canServe, boolean draining, long now) {
         long pause = now - tickedNanos;
         tickedNanos = now;
-        fit = canServe && !givesWay(now);
+        if (others.values().stream()
+                .map(Received::advertisement)
+                .noneMatch(peer -> peer.fit() && peer.lostApplications() < lostApplications)) {
+            reachedMostAt = now;
+        }
+        fit = canServe && now - reachedMostAt < CUT_OFF_NANOS;
         measureUse(pause);
         if (pause > SILENCE_NANOS / 2) {
             // This process was paused and may have missed messages from its peers. Listen for a while before trying to
@@ -413,6 +415,6 @@ final class VipElection {
     }
 
     VipAdvertisement advertisement(boolean replaced, boolean taking) {
-        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking, claims, cutOff);
+        return new VipAdvertisement(address, priority, fit, holds, use, replaced, taking, claims, lostApplications);
     }
 }

@@ -32,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,7 +74,7 @@ public final class VirtualIp implements Feature {
     private final Peers peers;
     private final Topic<VipAdvertisement> topic;
     private final BooleanSupplier ready;
-    private final BooleanSupplier cutOff;
+    private final IntSupplier lostApplications;
     private final Runnable added;
     private final HandoverFile handoverFile;
     private final @Nullable KernelAddresses kernel;
@@ -107,7 +108,7 @@ public final class VirtualIp implements Feature {
 
     /**
      * @param ready whether this load balancer can serve traffic
-     * @param cutOff whether this load balancer cannot reach the backends of some application
+     * @param lostApplications counts the applications whose backends this load balancer cannot reach
      * @param added called between adding the virtual IP to the interface and announcing it
      * @param traffic the client traffic counters, which help pick a winner when two hosts hold the virtual IP
      * @param state the directory in which to save state for the next process
@@ -117,7 +118,7 @@ public final class VirtualIp implements Feature {
             Peers peers,
             Roster roster,
             BooleanSupplier ready,
-            BooleanSupplier cutOff,
+            IntSupplier lostApplications,
             Runnable added,
             TrafficCounters traffic,
             Path state) {
@@ -126,7 +127,7 @@ public final class VirtualIp implements Feature {
         this.peers = peers;
         this.topic = peers.topic("virtual-ip", VipAdvertisement.CODEC);
         this.ready = ready;
-        this.cutOff = cutOff;
+        this.lostApplications = lostApplications;
         this.added = added;
         this.handoverFile = new HandoverFile(state.resolve("virtual-ip"));
         this.kernel = config.device()
@@ -216,7 +217,7 @@ public final class VirtualIp implements Feature {
         if (retry) {
             backingOff = false;
         }
-        election.setCutOff(cutOff.getAsBoolean(), now);
+        election.setLostApplications(lostApplications.getAsInt());
         VipElection.Step step =
                 election.tick(view.map(known -> known.self().id()).orElse(""), link && isFit(now), leaving, now);
         try {

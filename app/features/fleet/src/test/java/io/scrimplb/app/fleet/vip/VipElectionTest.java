@@ -144,6 +144,22 @@ class VipElectionTest {
     }
 
     @Test
+    void theHolderGivesWayOnlyToAPeerThatKeepsReachingMoreApplications() {
+        Balancer holder = new Balancer("a", 200);
+        Balancer standby = new Balancer("b", 100);
+        after(5);
+
+        holder.election.setLostApplications(1);
+        after(0.5);
+        standby.election.setLostApplications(1);
+        assertThat(after(60)).containsExactly("a");
+
+        holder.election.setLostApplications(2);
+        assertThat(after(0.5)).containsExactly("a");
+        assertThat(after(60)).containsExactly("b");
+    }
+
+    @Test
     void aSilentHolderIsReplacedWithinTwoSecondsAndDoesNotRenewWhenItWakes() {
         Balancer holder = new Balancer("a", 200);
         new Balancer("b", 100);
@@ -442,7 +458,7 @@ class VipElectionTest {
 
         new Balancer("b", 100)
                 .topic.broadcast(new VipAdvertisement(
-                        "192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false, 1, false));
+                        "192.0.2.2", 1, true, true, VipAdvertisement.Use.NONE, false, false, 1, 0));
 
         assertThat(receiver.election.knows("b")).isFalse();
     }

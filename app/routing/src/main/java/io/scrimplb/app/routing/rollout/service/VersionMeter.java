@@ -42,6 +42,7 @@ public final class VersionMeter implements Rollouts.Traffic {
 
     private volatile Runnable onUpdate = () -> {};
     private final Supplier<List<ApplicationStatus>> applications;
+    private final Supplier<Set<String>> held;
 
     private Map<EndpointCounters, Reading> before = Map.of();
     private Map<EndpointCounters, Reading> now = new HashMap<>();
@@ -52,7 +53,9 @@ public final class VersionMeter implements Rollouts.Traffic {
     private final Map<String, ApplicationStatus> known = new HashMap<>();
     private final Map<String, UpstreamCondition> conditions = new HashMap<>();
 
-    public VersionMeter(ProxyEngine proxy, Supplier<List<ApplicationStatus>> applications) {
+    /** @param held the names of the applications that are being deployed or woken up */
+    public VersionMeter(ProxyEngine proxy, Supplier<List<ApplicationStatus>> applications, Supplier<Set<String>> held) {
+        this.held = held;
         this.traffic = proxy.traffic();
         this.probes = proxy.versionProbes();
         this.applications = applications;
@@ -75,6 +78,11 @@ public final class VersionMeter implements Rollouts.Traffic {
         return conditions(application, version)
                 .noneMatch(endpoint -> endpoint.facts().containsKey(EndpointFact.EJECTED)
                         || endpoint.facts().containsKey(EndpointFact.UNHEALTHY));
+    }
+
+    @Override
+    public boolean isHeld(String application) {
+        return held.get().contains(application);
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
@@ -65,7 +66,7 @@ final class RolloutServiceTest {
             rollouts = new RolloutService(
                     control,
                     cluster.registry.rollouts(),
-                    new VersionMeter(proxy, List::of),
+                    new VersionMeter(proxy, List::of, Set::of),
                     peers,
                     roster,
                     new SavedRollouts(files, new ClusterMark("one", "0000", "0000")),
