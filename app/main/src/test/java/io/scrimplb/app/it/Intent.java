@@ -191,6 +191,18 @@ final class Intent {
                 < 2;
     }
 
+    /**
+     * Returns whether a request did not reach the server's locked {@code /admin}, because the load balancer does not know
+     * the definition of {@code /v1} and has kept that prefix.
+     */
+    synchronized boolean missesLock(Duty duty, String receivedPath) {
+        return receivedPath.startsWith("/v1/")
+                && locks.stream()
+                        .filter(lock -> lock.realm().equals(duty.realm()))
+                        .anyMatch(lock -> lock.route().prefix().equals("/admin")
+                                || (lock.route().prefix().equals("/") && !lock.whole()));
+    }
+
     /** Returns the longest route that is defined or locked. */
     private Optional<Route> routeOf(String site, String path) {
         return Stream.concat(definitions.keySet().stream(), locks.stream().map(Lock::route))

@@ -83,6 +83,7 @@ final class Strangers implements AutoCloseable {
             } else if (reply.status() == 200) {
                 intent.duties(balancer, url).stream()
                         .filter(duties::contains)
+                        .filter(duty -> !intent.missesLock(duty, reply.body().split(" ")[1]))
                         .forEach(duty -> violation.complete("rule 1: " + seen + " despite " + duty.realm()));
             }
         });

@@ -519,7 +519,10 @@ public final class Registry {
     /** Sets whether the proxy has begun to accept clients. Before that, plans change no guards. */
     public boolean setAccepting(boolean next) {
         accepting = next;
-        return invalidateIf(true);
+        invalidateIf(true);
+        // Clients see the present routes now, so their guards cannot wait for a plan that includes later changes.
+        plan();
+        return true;
     }
 
     // ---- Commands

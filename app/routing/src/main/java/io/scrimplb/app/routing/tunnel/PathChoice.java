@@ -47,7 +47,11 @@ final class PathChoice<E> {
     }
 
     boolean isAnyDirect() {
-        return states.values().stream().anyMatch(state -> state.direct);
+        return isAnyDirect(endpoint -> true);
+    }
+
+    boolean isAnyDirect(Predicate<E> among) {
+        return states.entrySet().stream().anyMatch(entry -> entry.getValue().direct && among.test(entry.getKey()));
     }
 
     /**

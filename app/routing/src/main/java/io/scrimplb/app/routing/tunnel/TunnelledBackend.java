@@ -133,9 +133,12 @@ final class TunnelledBackend {
                         .allMatch(application -> !application.hasPort() || isDirect(application));
     }
 
+    /** All applications of one server take the same way, because shared protection is recognized by the address. */
     private boolean isDirect(Application application) {
         return isInSharedNetwork(application)
-                || paths(application).filter(path::isDirect).isPresent();
+                || paths(application)
+                        .filter(own -> path.isAnyDirect(other -> other.direct().equals(own.direct())))
+                        .isPresent();
     }
 
     /**

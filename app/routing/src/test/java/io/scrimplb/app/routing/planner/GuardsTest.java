@@ -435,6 +435,16 @@ class GuardsTest {
     }
 
     @Test
+    void whatIsServedWhenClientsAreFirstAcceptedIsGuardedAtOnce() {
+        cluster.registry.setAccepting(false);
+        run("one", ADMIN);
+
+        cluster.registry.setAccepting(true);
+
+        assertThat(run("one")).isEqualTo("503");
+    }
+
+    @Test
     void aFullTableRefusesTheNewDefinitionAndKeepsTheOldGuards() {
         List<String> hosts = IntStream.range(0, Guard.MAX_ROUTES)
                 .mapToObj(number -> "h" + number + ".test")

@@ -221,6 +221,19 @@ final class TunnelledBackendsTest {
                 .containsExactly(null, TunnelAddress.of(1).getHostAddress());
     }
 
+    /** Otherwise the protection of one application would not be seen to concern the server of the other. */
+    @Test
+    void applicationsOfOneServerAreAllReachedInTheSameWay() {
+        List<Application> both =
+                List.of(http("shop", "shop.test"), http("admin", "shop.test").withHost(HOME));
+        TunnelledBackend pi = backend(new Announcement(1, HOME, both, false, TunnelMode.AUTO), HOME);
+        pi.address = Optional.of(TunnelAddress.of(1));
+
+        pi.path.answered(pi.path.due(paths -> false, 0).get(0), PathChoice.Answer.DIRECTLY);
+
+        assertThat(pi.isDirect()).isTrue();
+    }
+
     /** The facts may be those of another load balancer, which is in the backend's network. */
     @ParameterizedTest
     @CsvSource({"192.168.1.10, 192.168.1.1, true", "203.0.113.9, 192.168.1.1, false", "192.168.1.10, 203.0.113.1, false"
