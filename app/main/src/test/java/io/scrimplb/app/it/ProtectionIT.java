@@ -87,7 +87,7 @@ class ProtectionIT {
             Optional<Violation> violation = violation(steps, true);
             System.out.println("seed " + seed + ": "
                     + violation.map(Violation::message).orElse("passed") + "\n    " + Step.text(steps));
-            if (violation.isPresent() && !Boolean.getBoolean("go-on")) {
+            if (violation.isPresent()) {
                 throw new AssertionError("seed " + seed + ": " + violation.get().message()
                         + "\nThe shortest sequence that still fails is: " + Step.text(shrink(violation.get())));
             }
