@@ -73,6 +73,9 @@ class RolloutsTest {
 
         a.sees(old, next).sees(old, "!" + next).pass(Duration.ofHours(1));
         assertThat(a.roles()).isEqualTo(old + " replaced");
+        assertThat(a.sees(old).pass(Duration.ofHours(1)).roles()).isEqualTo(old + " replaced");
+        run(a.sees(old, next), 5, outages(version -> version.equals(next) ? Outage.DRAINED : Outage.NONE, false));
+        assertThat(a.plan().current().text()).isEqualTo(next);
         assertThat(a.plan().split().groups())
                 .filteredOn(SplitSpec.Group::waits)
                 .allMatch(SplitSpec.Group::incompatible);
