@@ -4,9 +4,9 @@ package io.scrimplb.membership;
  * A member's query to a load balancer about one of the member's applications. The response is a {@link Placement}.
  *
  * @param number an identifier that is echoed in the response
- * @param subject the application's name. For {@link Question#REMOVING}, it may also be a URL
- * @param definition the member's definition, which the cluster does not interpret. It is empty for {@link
- *     Question#CHECKING} and {@link Question#REMOVING}
+ * @param subject the application's name. For the questions about closed routes, it is a host or a URL
+ * @param definition the member's definition, which the cluster does not interpret. It is empty except for
+ *     {@link Question#ADDING} and {@link Question#SERVING}
  */
 public record Inquiry(long number, Question question, String subject, String definition) {
     /** What the member wants to know. */
@@ -17,8 +17,12 @@ public record Inquiry(long number, Question question, String subject, String def
         SERVING,
         /** Asks whether clients can use the application, judging by its endpoints, DNS records and certificates. */
         CHECKING,
-        /** Reports that the subject was removed on purpose, so that its protected routes need not stay closed. */
-        REMOVING
+        /** Reports that the subject was removed on purpose, so that its absent definitions can be dropped. */
+        REMOVING,
+        /** Asks what reopening the closed routes of the subject would do. */
+        CLOSED,
+        /** Reopens the closed routes of the subject. */
+        REOPENING
     }
 
     public Inquiry {

@@ -23,7 +23,7 @@ public record Placement(long number, State state, List<String> urls, List<String
         PENDING,
         /** A check found something that the operator has to fix. */
         FAULTY,
-        /** A removal has reopened routes that were closed. */
+        /** Absent definitions were dropped, or closed routes were reopened. */
         RELEASED
     }
 

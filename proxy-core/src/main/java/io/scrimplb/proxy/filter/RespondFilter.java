@@ -15,7 +15,8 @@ final class RespondFilter implements RequestFilter {
      */
     private static final int MAX_LOCATION_CHARS = 16 * 1024;
 
-    private static final LocalReply NO_CHALLENGE = LocalReply.of(404);
+    private static final LocalReply NO_CHALLENGE =
+            new LocalReply(404, ErrorCause.UNKNOWN_HOST, "this path is reserved for certificate authorities", 0);
     private static final LocalReply NO_USER =
             new LocalReply(403, ErrorCause.NOT_ALLOWED, "this page is only for users who have logged in", 0);
 

@@ -84,7 +84,7 @@ class ContainerProtectionIT {
                         .contains("old-web"));
         up("new", FIRST, DOMAIN);
 
-        awaitProblem(balancer, "scrimp remove");
+        awaitProblem(balancer, "scrimp reopen");
         assertThat(status("/")).isEqualTo(503);
         restart(balancer);
         assertThat(status("/")).isEqualTo(503);
@@ -93,19 +93,20 @@ class ContainerProtectionIT {
     }
 
     @Test
-    void aRenamedProjectWithoutThePasswordIsServedOnlyAfterRemove() throws Exception {
+    void aRenamedProjectWithoutThePasswordIsServedOnlyOnceItIsReopened() throws Exception {
         up("old", FIRST, DOMAIN, PASSWORD);
         Site.Balancer balancer = watchingBalancer();
         awaitStatus("/", 401);
 
         engine.destroy("old");
         up("new", FIRST, DOMAIN);
-        awaitProblem(balancer, "scrimp remove");
+        awaitProblem(balancer, "scrimp reopen");
         assertThat(status("/")).isIn(401, 503);
 
-        Scrimp remove = rig.scrimp("remove", "old-web", "-c", balancer.file().toString())
+        Scrimp reopen = rig.scrimp(
+                        "reopen", "a.test", "--yes", "-c", balancer.file().toString())
                 .run();
-        assertThat(remove.awaitExit()).as(remove::report).isZero();
+        assertThat(reopen.awaitExit()).as(reopen::report).isZero();
         Waiting.routed(listenPort, "a.test", "new");
     }
 

@@ -308,13 +308,13 @@ class ContainersIT {
 
         Waiting.until(
                 "the load balancer has decided about the older container",
-                () -> problems().contains("scrimp remove")
+                () -> problems().contains("scrimp reopen")
                         || !balancer.admin().endpoints("shop-web").isEmpty());
         assertThat(balancer.admin().endpoints("shop-web")).isEmpty();
 
         String url = "http://a.test:" + listenPort + "/";
-        assertThat(problems()).contains("scrimp remove " + url);
-        Scrimp remove = rig.scrimp("remove", url)
+        assertThat(problems()).contains("scrimp reopen " + url);
+        Scrimp remove = rig.scrimp("reopen", url, "--yes")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();
         assertThat(remove.awaitExit()).as(remove::report).isZero();

@@ -10,8 +10,6 @@ import io.scrimplb.app.it.Intent.Route;
 import io.scrimplb.app.it.Intent.Url;
 import io.scrimplb.testing.Patience;
 import java.io.IOException;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -99,6 +97,7 @@ final class Installation implements AutoCloseable {
             case "move" -> move(step.word(1));
             case "default" -> setDefault(step.word(1), step.word(2).equals("on"));
             case "reopen" -> reopen(route(step));
+            case "tidy" -> tidy(route(step));
             case "start" -> start(step.word(1));
             case "stop" -> stop(step.word(1));
             case "remove" -> remove(step.word(1));
@@ -136,10 +135,7 @@ final class Installation implements AutoCloseable {
         boolean labelsTaken = labelled(route.site())
                 .filter(other -> !other.route().equals(route))
                 .isPresent();
-        String name = intent.definition(route)
-                .map(Definition::name)
-                .orElse(route.site()
-                        + (route.prefix().equals("/") ? "-root" : route.prefix().replace("/", "-")));
+        String name = intent.definition(route).map(Definition::name).orElse(firstNameOf(route));
         Definition next =
                 definition(route, name, labelsTaken && form.equals("label") ? "file" : form, Optional.empty());
         if (isEditable(next) && intent.definition(route).map(this::isEditable).orElse(true)) {
@@ -312,8 +308,23 @@ final class Installation implements AutoCloseable {
         if (members.isRunning("lb1")) {
             intent.reopen(route);
             String url = "http://" + route.site() + ".test" + route.prefix();
-            members.send("lb1", "DELETE", "local-applications/" + URLEncoder.encode(url, StandardCharsets.UTF_8), "");
+            members.send(
+                    "lb1", "POST", "reopenings", Site.object().put("route", url).toString());
         }
+    }
+
+    /** Runs {@code scrimp remove} for the first name of an application that has been renamed or deleted. That opens nothing. */
+    private void tidy(Route route) throws Exception {
+        String name = firstNameOf(route);
+        if (members.isRunning("lb1")
+                && intent.definitions().stream().map(Definition::name).noneMatch(name::equals)) {
+            members.send("lb1", "DELETE", "local-applications/" + name, "");
+        }
+    }
+
+    private static String firstNameOf(Route route) {
+        return route.site()
+                + (route.prefix().equals("/") ? "-root" : route.prefix().replace("/", "-"));
     }
 
     // ---- Containers

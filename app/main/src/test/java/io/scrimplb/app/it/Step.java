@@ -26,7 +26,7 @@ record Step(List<String> words) {
             2 move (a|b)
             2 override APP (on|on|off) (lb1|lb2)
             2 default (file|file|console) (on|on|off)
-            1 reopen APP
+            1 (reopen|tidy) APP
             3 (stop|start|remove|recreate) (a|b)
             1 (stop|remove) a; (stop|remove) b; start b
             1 (stop|remove) b; (stop|remove) a; start (a|b); start (a|b)

@@ -192,7 +192,7 @@ class TraefikLabelsIT {
         await("https://a.test/", "HTTP/1.1 401");
         run("notice", "R.notice.rule=Host(`a.test`)", "R.notice.priority=100", "com.docker.compose.service=notice");
 
-        balancer.awaitLog("scrimp remove");
+        balancer.awaitLog("scrimp reopen");
         assertThat(curl("https://a.test/")).doesNotContain("notice got");
     }
 

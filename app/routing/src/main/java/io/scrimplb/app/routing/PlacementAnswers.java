@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Inquiry;
@@ -9,16 +9,16 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
 /**
- * Answers inquiries from members about how this load balancer routes an application. {@code scrimp add} and {@code
- * scrimp remove} send such inquiries. Thread-safe.
+ * Answers inquiries from members about how this load balancer routes an application. {@code scrimp add}, {@code
+ * remove} and {@code reopen} send such inquiries. Thread-safe.
  */
 public final class PlacementAnswers implements MembershipEvents {
     /**
@@ -28,7 +28,7 @@ public final class PlacementAnswers implements MembershipEvents {
     private static final int MAX_WAITING = 32;
 
     private static final String FAILED =
-            "the paths were not reopened, because of a bug; please report the error shown in the load balancer's log";
+            "the change was not saved, because of a bug; please report the error shown in the load balancer's log";
 
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
@@ -54,7 +54,7 @@ public final class PlacementAnswers implements MembershipEvents {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }
-        if (inquiry.question() == Inquiry.Question.REMOVING) {
+        if (inquiry.question() != Inquiry.Question.ADDING && inquiry.question() != Inquiry.Question.SERVING) {
             control.afterAnnouncements(registry -> release(registry, member, inquiry));
             return;
         }
@@ -69,32 +69,38 @@ public final class PlacementAnswers implements MembershipEvents {
     }
 
     /**
-     * Unblocks an application's paths after a member has run {@code scrimp remove}.
+     * Changes guards after a member has run {@code scrimp remove} or {@code scrimp reopen}.
      *
      * <p>The answer is sent once the change is on disk. Repeated requests are ignored until then, to avoid reporting
      * success too early.
      */
     private void release(Registry registry, Member member, Inquiry inquiry) {
-        Optional<List<Guard>> removals = registry.removals(member, inquiry.subject());
-        if (removals.isEmpty()) {
+        InquiryAnswer.GuardChange change = registry.guardChange(member, inquiry).orElse(null);
+        if (change == null) {
             waiting.remove(member.id());
             return;
         }
-        CompletableFuture<List<String>> notes = removals.get().isEmpty()
-                ? CompletableFuture.completedFuture(List.of())
-                : guards.put(removals.get())
-                        .thenApply(stored -> stored.missing().isEmpty() ? List.of() : List.of(stored.message()));
-        var unused = notes.whenComplete((lines, failure) -> {
+        var unused = store(change, inquiry).whenComplete((answer, failure) -> {
             waiting.remove(member.id());
             answers.accept(
                     member.id(),
                     failure == null
-                            ? new Placement(
-                                    inquiry.number(),
-                                    removals.get().isEmpty() ? Placement.State.FREE : Placement.State.RELEASED,
-                                    List.of(),
-                                    lines)
+                            ? answer
                             : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), List.of(FAILED)));
+        });
+    }
+
+    private CompletableFuture<Placement> store(InquiryAnswer.GuardChange change, Inquiry inquiry) {
+        if (change.guards().isEmpty() || inquiry.question() == Inquiry.Question.CLOSED) {
+            Placement.State state = change.refused() ? Placement.State.REFUSED : Placement.State.FREE;
+            return CompletableFuture.completedFuture(new Placement(inquiry.number(), state, List.of(), change.notes()));
+        }
+        return guards.put(change.guards()).thenApply(stored -> {
+            List<String> notes = new ArrayList<>(change.notes());
+            if (!stored.missing().isEmpty()) {
+                notes.add(stored.message());
+            }
+            return new Placement(inquiry.number(), Placement.State.RELEASED, List.of(), notes);
         });
     }
 

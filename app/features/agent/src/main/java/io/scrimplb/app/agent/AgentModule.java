@@ -10,6 +10,7 @@ import io.scrimplb.app.agent.cli.DefinitionCommands;
 import io.scrimplb.app.agent.cli.DeployCommand;
 import io.scrimplb.app.agent.cli.DrainCommand;
 import io.scrimplb.app.agent.cli.MaintenanceCommand;
+import io.scrimplb.app.agent.cli.ReopenCommand;
 import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
@@ -31,7 +32,8 @@ public final class AgentModule implements FeatureModule {
 
     @Override
     public List<String> commandNames() {
-        return List.of("add", "edit", "show", "maintenance", "remove", "confirm", "reload", "deploy", "drain");
+        return List.of(
+                "add", "edit", "show", "maintenance", "remove", "reopen", "confirm", "reload", "deploy", "drain");
     }
 
     @Override
@@ -43,6 +45,7 @@ public final class AgentModule implements FeatureModule {
             case "show" -> new DefinitionCommands(context).show();
             case "maintenance" -> new MaintenanceCommand(context).spec();
             case "remove" -> new ApplicationCommands(context).remove();
+            case "reopen" -> new ReopenCommand(context).spec();
             case "confirm" -> new ConfirmCommand(context).spec();
             case "reload" -> new ApplicationCommands(context).reload();
             case "deploy" -> new DeployCommand(context).spec();

@@ -186,7 +186,7 @@ class ApplicationCommandsTest {
     }
 
     @Test
-    void addNamesWhatItReplacesAndRemoveReopensAProtectedPath() throws Exception {
+    void addNamesWhatItReplacesAndOnlyReopenOpensAProtectedPath() throws Exception {
         assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
                 .startsWith("0 wiki is served at http://b.test:" + port + "/\n")
                 .endsWith("\nnote: " + HTTPS_NOTE);
@@ -208,7 +208,9 @@ class ApplicationCommandsTest {
                 .isTrue();
         await().until(() -> !get("/admin").equals("wiki"));
 
-        assertThat(scrimp("remove", "wiki")).startsWith("0 ");
+        assertThat(scrimp("remove", "wiki")).startsWith("0 ").contains("scrimp reopen");
+        assertThat(get("/admin")).isNotIn("wiki", "site");
+        assertThat(scrimp("reopen", "a.test", "--yes")).startsWith("0 ");
         await().until(() -> get("/admin").equals("site"));
     }
 
@@ -769,7 +771,8 @@ class ApplicationCommandsTest {
                 .isTrue();
         assertThat(get("/news")).isNotIn("wiki", "site");
 
-        assertThat(scrimp("remove", "blog")).isEqualTo("0 removed blog");
+        assertThat(scrimp("remove", "blog")).startsWith("0 removed blog\n").contains("scrimp reopen");
+        assertThat(scrimp("reopen", "a.test/news", "--yes")).startsWith("0 ");
         await().until(() -> get("/news").equals("site"));
         assertThat(console.get(document, PATIENCE).status()).isEqualTo(404);
     }
@@ -957,6 +960,7 @@ class ApplicationCommandsTest {
                                 "{applications: [{name: docs, port: " + wiki + ", domains: a.test, paths: /docs}]}"));
         assertThat(run(there, "reload")).isEqualTo("0 reloaded");
         assertThat(run(there, "remove", "wiki")).startsWith("0 ");
+        assertThat(run(there, "reopen", "a.test/wiki", "--yes")).startsWith("0 ");
         await().until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
 
         Files.writeString(own, Files.readString(own).replaceFirst("\\{", "{cluster-name: other, "));

@@ -216,11 +216,11 @@ class CommandLineTest {
     }
 
     @Test
-    void theHelpDescribesEveryCommandExceptTheInternalOnes() {
+    void theHelpDescribesEveryCommandExceptThoseThatOnlyScriptsOrHintsName() {
         assertThat(run("--help")).isZero();
         assertThat(helps().map(line -> line.split(" ", 2)[0])
                         .filter(name -> !out.toString().contains("\n  " + name + "  ")))
-                .containsOnly("--help", "help", "healthcheck", "jvm-options", "confirm");
+                .containsOnly("--help", "help", "healthcheck", "jvm-options", "confirm", "reopen");
     }
 
     @ParameterizedTest

@@ -75,7 +75,7 @@ class ExplainCommandTest {
                         List::of,
                         page -> {},
                         StatusJson.of(() -> status),
-                        List.of(new ExplainResource(proxy::explain, () -> status, text -> text).resource())));
+                        List.of(new ExplainResource(proxy::explain, () -> status, List::of, text -> text).resource())));
     }
 
     private static EndpointSpec endpoint(String address, int weight, boolean suspected) {

@@ -194,12 +194,16 @@ class RemoveClosedPathsTest {
 
         assertThat(lb.admin()).isEqualTo(CLOSED);
         assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
-        await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp remove " + lb.adminUrl()));
-        assertThat(lb.scrimp("remove", lb.adminUrl())).startsWith("0 reopened the routes of http");
+        await().untilAsserted(() -> assertThat(lb.scrimp("status")).contains("scrimp reopen " + lb.adminUrl()));
+        assertThat(lb.scrimp("reopen", lb.adminUrl()))
+                .startsWith("1 ")
+                .contains("an allow list (192.0.2.0/24) from " + file, "it becomes public, and leads to", "--yes");
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.scrimp("reopen", lb.adminUrl(), "--yes")).startsWith("0 ").contains("Reopened.");
         assertThat(lb.admin()).isEqualTo(OPEN);
         lb.startAgain();
         assertThat(lb.admin()).isEqualTo(OPEN);
-        assertThat(lb.scrimp("remove", "admin")).startsWith("1 ");
+        assertThat(lb.scrimp("reopen", "a.test", "--yes")).startsWith("1 ").contains("no such closed route");
     }
 
     @Test
@@ -222,7 +226,7 @@ class RemoveClosedPathsTest {
                 .contains("cannot reach its container engine", "admin stays closed", "do not remove the application"));
         backend.close();
         await().untilAsserted(() -> assertThat(lb.scrimp("status"))
-                .contains("scrimp remove " + lb.adminUrl())
+                .contains("scrimp reopen " + lb.adminUrl())
                 .doesNotContain("engine"));
     }
 
@@ -252,7 +256,7 @@ class RemoveClosedPathsTest {
         running.push(Backend.start(load(config, Role.BACKEND), Optional.empty()));
 
         await().untilAsserted(() ->
-                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("lacks the access filters"));
+                assertThat(lb.scrimp("status").replaceAll("\\s+", " ")).contains("has no protection"));
         assertThat(lb.admin()).isIn(FORBIDDEN, CLOSED);
     }
 
@@ -266,7 +270,7 @@ class RemoveClosedPathsTest {
             lb.startAgain();
 
             assertThat(lb.admin()).isEqualTo(FORBIDDEN);
-            assertThat(log.lines("application admin")).isNotEmpty().noneMatch(line -> line.contains("scrimp remove"));
+            assertThat(log.lines("application admin")).isNotEmpty().noneMatch(line -> line.contains("scrimp reopen"));
         }
     }
 
@@ -285,7 +289,9 @@ class RemoveClosedPathsTest {
         lb.startAgain();
 
         assertThat(lb.admin()).isEqualTo(CLOSED);
-        assertThat(lb.scrimp("remove", "admin")).startsWith("0 reopened the routes of admin");
+        assertThat(lb.scrimp("remove", "admin")).startsWith("1 ").contains("already gone", "scrimp reopen");
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.scrimp("reopen", "a.test", "--yes")).contains("it becomes public, and leads to open");
         assertThat(lb.admin()).isEqualTo(OPEN);
     }
 
@@ -327,7 +333,7 @@ class RemoveClosedPathsTest {
     }
 
     @Test
-    void aRemovalOnABackendOpensThePathOnBothLoadBalancers() throws Exception {
+    void aBackendReopensItsPathOnBothLoadBalancersButNotByRemovingIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Host host = new Host();
         List<Balancer> both = List.of(first, new Balancer("second", "one"));
@@ -341,14 +347,17 @@ class RemoveClosedPathsTest {
             }
 
             assertThat(host.scrimp("remove", "admin"))
-                    .startsWith(round == 0 ? "0 reopened the routes of admin" : "0 removed admin");
+                    .startsWith(round == 0 ? "1 " : "0 removed admin")
+                    .contains("scrimp reopen");
+            both.forEach(lb -> lb.awaitAdmin(CLOSED));
+            assertThat(host.scrimp("reopen", "a.test/admin", "--yes")).startsWith("0 ");
 
             both.forEach(lb -> lb.awaitAdmin(OPEN));
         }
     }
 
     @Test
-    void aLoadBalancerThatJoinsLaterKeepsThePathClosedAndOneThatMissedTheRemovalReopensIt() throws Exception {
+    void aLoadBalancerThatJoinsLaterKeepsThePathClosedAndOneThatMissedTheCommandReopensIt() throws Exception {
         Balancer first = new Balancer("first", "one");
         Path file = define(first.apps, PROTECTED);
         first.awaitAdmin(FORBIDDEN);
@@ -359,7 +368,7 @@ class RemoveClosedPathsTest {
         assertThat(second.admin()).isEqualTo(CLOSED);
 
         second.process.close();
-        assertThat(first.scrimp("remove", "admin")).startsWith("0 ");
+        assertThat(first.scrimp("reopen", "a.test", "--yes")).startsWith("0 ");
         second.startAgain();
         second.awaitAdmin(OPEN);
         assertThat(first.admin()).isEqualTo(OPEN);

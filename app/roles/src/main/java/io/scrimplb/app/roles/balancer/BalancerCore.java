@@ -42,6 +42,7 @@ import io.scrimplb.app.routing.GuardTable;
 import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.api.AnnouncementResources;
+import io.scrimplb.app.routing.api.ClosedRouteResource;
 import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.routing.api.RolloutResources;
@@ -53,6 +54,7 @@ import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.LeaseTable;
 import io.scrimplb.app.routing.local.DirectoryServers;
 import io.scrimplb.app.routing.local.LocalApplications;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
@@ -294,6 +296,7 @@ public final class BalancerCore {
                 new FirstCatchUp(identity, state, control, registry, peers),
                 rollouts,
                 placements,
+                new ClosedRouteResource(this::closedRoutes),
                 routing,
                 status,
                 credentialProblems);
@@ -345,9 +348,12 @@ public final class BalancerCore {
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry(), this::origin));
-            to.addResources(List.of(
-                    new ExplainResource(request -> proxy.explain(request, this::label), status::now, this::label)
-                            .resource()));
+            to.addResources(List.of(new ExplainResource(
+                            request -> proxy.explain(request, this::label),
+                            status::now,
+                            this::closedRoutes,
+                            this::label)
+                    .resource()));
             to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
@@ -637,6 +643,10 @@ public final class BalancerCore {
     /** Registers a module's problem codes, so that problems reported by other members can be rendered. */
     public void addCatalogue(ProblemCode.Catalogue catalogue) {
         status.addCatalogue(catalogue);
+    }
+
+    private List<ClosedRoute> closedRoutes() {
+        return control.status().registry().closedRoutes();
     }
 
     private List<SpecProblem> applySpec(ProxySpec spec) {

@@ -6,9 +6,12 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.model.schema.Suggestion;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.status.Status;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
+import io.scrimplb.proxy.filter.ClosedFilter;
 import io.scrimplb.seed.address.HostLookup;
 import java.io.IOException;
 import java.net.UnknownHostException;
@@ -36,9 +39,11 @@ final class ExplainAdvice {
 
     private final TimeLimitedReader lookups = new TimeLimitedReader(LOOKUP_LIMIT, MAX_LOOKUPS);
     private final Supplier<Status> status;
+    private final Supplier<List<ClosedRoute>> closedRoutes;
     private final HostLookup lookup;
 
-    ExplainAdvice(Supplier<Status> status, HostLookup lookup) {
+    ExplainAdvice(Supplier<Status> status, Supplier<List<ClosedRoute>> closedRoutes, HostLookup lookup) {
+        this.closedRoutes = closedRoutes;
         this.status = status;
         this.lookup = lookup;
     }
@@ -50,6 +55,12 @@ final class ExplainAdvice {
         Optional<String> application = explained.upstream().map(Explanation.UpstreamStep::application);
         if (application.isEmpty() && explained.advice().isEmpty()) {
             similar(request.host(), now.applications()).ifPresent(advice::add);
+        }
+        if (explained.filters().stream().anyMatch(filter -> filter.name().equals(ClosedFilter.NAME))) {
+            closedRoutes.get().stream()
+                    .filter(closed -> Claims.covers(closed.host(), request.host()))
+                    .limit(MAX_PROBLEMS)
+                    .forEach(closed -> advice.add(closed.description()));
         }
         now.problems().stream()
                 .filter(problem -> application.isPresent()

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.admin.Reply;
 import io.scrimplb.app.core.admin.Resource;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
@@ -32,12 +33,16 @@ public final class ExplainResource {
     /**
      * @param proxy explains a request
      * @param status supplies the status of this load balancer
+     * @param closedRoutes supplies its closed routes
      * @param labels maps an endpoint's address to its display name
      */
     public ExplainResource(
-            Function<HypotheticalRequest, Explanation> proxy, Supplier<Status> status, UnaryOperator<String> labels) {
+            Function<HypotheticalRequest, Explanation> proxy,
+            Supplier<Status> status,
+            Supplier<List<ClosedRoute>> closedRoutes,
+            UnaryOperator<String> labels) {
         this.proxy = proxy;
-        this.advice = new ExplainAdvice(status, InetAddress::getAllByName);
+        this.advice = new ExplainAdvice(status, closedRoutes, InetAddress::getAllByName);
         this.labels = labels;
     }
 

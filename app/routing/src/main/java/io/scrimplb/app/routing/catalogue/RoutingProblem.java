@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.catalogue;
 
 import static io.scrimplb.app.model.problem.ProblemCode.error;
+import static io.scrimplb.app.model.problem.ProblemCode.passed;
 import static io.scrimplb.app.model.problem.ProblemCode.warning;
 
 import io.scrimplb.app.model.problem.Problem;
@@ -270,6 +271,7 @@ public enum RoutingProblem implements ProblemCode {
                     "The load balancer has stopped responding at {address}.",
                     "Check that the machine is running and that its network works.")
             .withCondition(Problem.AWAY)),
+    ROUTE_CLOSED(passed("closed routes", "{description}")),
     DEFAULT_FILTERS_MISSING(error(
             "load balancer",
             "The load balancer {name} answers every request with 503",

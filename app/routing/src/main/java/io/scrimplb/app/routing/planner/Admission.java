@@ -367,13 +367,23 @@ final class Admission {
         String override = policy.defaults().overrideAccessHash(name);
         List<Guard.Protection> protections = new ArrayList<>();
         if (!own.isEmpty()) {
-            protections.add(
-                    new Guard.Protection(Guard.Layer.DEFINITION, own, definition.identity(), definition.timeMillis()));
+            protections.add(new Guard.Protection(
+                    Guard.Layer.DEFINITION,
+                    own,
+                    ProtectionText.summary(policy.defaults().ownFilters(application)),
+                    definition.identity(),
+                    definition.timeMillis()));
         }
         if (!override.isEmpty()) {
             protections.add(new Guard.Protection(
                     Guard.Layer.OVERRIDE,
                     override,
+                    ProtectionText.summary(settings.policy()
+                            .shared()
+                            .application(name)
+                            .settings()
+                            .layer()
+                            .filters()),
                     name,
                     settings.policy().shared().overrideMillis(name)));
         }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.planner;
 
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.scrimplb.app.model.application.Route;
 import java.util.Comparator;
 import java.util.List;
@@ -14,7 +17,8 @@ import java.util.List;
  * @param protections the access filters and who set them; empty if the guard has ended
  * @param sharesServer whether another application has reached the route's server through a rewrite. The access filters then
  *     also protected that application's spellings of the route, such as {@code /v1/admin} for {@code /admin}
- * @param removed whether {@code scrimp remove} ended the guard, which also drops the application's absent definitions
+ * @param removed whether the operator has removed the application or reopened the route, which drops the application's
+ *     absent definitions
  * @param stampMillis orders the changes to one route's guard; the highest stamp wins
  */
 public record Guard(
@@ -46,10 +50,16 @@ public record Guard(
      * The access filters of one definition or override.
      *
      * @param hash a hash of the filters
+     * @param summary the filters in the operator's words; may be empty
      * @param source the identity of the definition, or the application name of the override
      * @param timeMillis the time of the definition or override, in milliseconds since 1970
      */
-    public record Protection(Layer layer, String hash, String source, long timeMillis) {}
+    public record Protection(
+            Layer layer,
+            String hash,
+            @JsonInclude(NON_DEFAULT) String summary,
+            String source,
+            long timeMillis) {}
 
     public Guard {
         protections = List.copyOf(protections);

@@ -126,7 +126,12 @@ final class Guards {
         boolean restored = lineage.stampMillis() > protection.timeMillis()
                 && currentHash(protection).equals(protection.hash());
         return restored || lineage.descendsFrom(protection.timeMillis())
-                ? new Protection(Layer.OVERRIDE, protection.hash(), protection.source(), lineage.stampMillis())
+                ? new Protection(
+                        Layer.OVERRIDE,
+                        protection.hash(),
+                        protection.summary(),
+                        protection.source(),
+                        lineage.stampMillis())
                 : protection;
     }
 
@@ -166,11 +171,27 @@ final class Guards {
                                 && protection.source().equals(definition.identity()));
     }
 
-    /** Returns the name of the application whose guard keeps a candidate from a route, if any. */
-    Optional<String> obstacle(Candidate candidate, Route route) {
+    /**
+     * What a guard asks for.
+     *
+     * @param application the name under which its route was served
+     * @param protection the access filters and their places, in the operator's words
+     */
+    record Requirement(String application, String protection) {}
+
+    Requirement requirement(Route route) {
+        return requirement(entry(route));
+    }
+
+    private static Requirement requirement(Entry entry) {
+        return new Requirement(entry.application, ProtectionText.of(entry.protections));
+    }
+
+    /** Returns the requirement of the guard that keeps a candidate from a route, if any. */
+    Optional<Requirement> obstacle(Candidate candidate, Route route) {
         for (Entry entry : affectedBy(route)) {
             if (!entry.protections.stream().allMatch(required -> satisfies(candidate, entry, required))) {
-                return Optional.of(entry.application);
+                return Optional.of(requirement(entry));
             }
         }
         return Optional.empty();
@@ -214,13 +235,18 @@ final class Guards {
 
     /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */
     private List<Entry> affectedBy(Route route) {
-        List<Entry> affected = new ArrayList<>(1);
+        return affectedRoutes(route).stream().map(this::entry).toList();
+    }
+
+    /** Returns the routes of the guards that {@link #obstacle} considers. */
+    List<Route> affectedRoutes(Route route) {
+        List<Route> affected = new ArrayList<>(1);
         if (entries.containsKey(route)) {
-            affected.add(entry(route));
+            affected.add(route);
         }
         byKind.forEach((kind, routes) -> {
             if (kind != route.kind()) {
-                routes.stream().filter(other -> overlap(route, other)).forEach(other -> affected.add(entry(other)));
+                routes.stream().filter(other -> overlap(route, other)).forEach(affected::add);
             }
         });
         return affected;
@@ -315,10 +341,16 @@ final class Guards {
                 .allMatch(protection -> protection.source().startsWith(machine.machine() + ' '));
     }
 
-    /** Ends a route's guard for {@code scrimp remove}. */
+    /** Records that the absent application of a route has been removed. Its guard stays. */
     void remove(Route route, String application) {
         Entry entry = entry(route);
         entry.application = application;
+        entry.removed = true;
+    }
+
+    /** Ends a route's guard. An absent definition would set it again, so that is removed too. */
+    void reopen(Route route) {
+        Entry entry = entry(route);
         entry.protections.clear();
         entry.removed = true;
     }

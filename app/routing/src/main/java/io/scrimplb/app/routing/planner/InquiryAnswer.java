@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Answers the questions that {@code scrimp add} and {@code scrimp remove} ask on the machine of a source. */
+/** Answers the questions that {@code scrimp add}, {@code remove} and {@code reopen} ask on the machine of a source. */
 public record InquiryAnswer(Plan plan, Source requester) {
 
     /**
@@ -170,36 +171,78 @@ public record InquiryAnswer(Plan plan, Source requester) {
     }
 
     /**
-     * Returns the changes that end the guards, and drop the absent definitions, of an application or a URL. Routes that
-     * a present source still serves are left alone. A limited machine can end only its own guards.
+     * The answer to a command that changes guards.
+     *
+     * @param refused whether the asker may not do this, in which case the notes say why
      */
-    public List<Guard> removals(String nameOrUrl, Collection<Guard> storedGuards, Instant now) {
+    public record GuardChange(List<Guard> guards, List<String> notes, boolean refused) {}
+
+    /**
+     * Drops the definitions of an application whose sources are absent. Its guards stay, and the notes say so. A limited
+     * machine can drop only its own definitions.
+     */
+    public GuardChange removal(String name, Collection<Guard> storedGuards, Instant now) {
         var guards = new Guards(storedGuards, plan.settings().policy());
-        Map<Route, String> removable = guards.routes();
-        plan.routes().served().forEach((route, application) -> {
-            if (application.members().stream()
-                    .allMatch(member -> member.isDormant()
-                            || member.source().isAbsent()
-                            || application.rollout().plan().keepsWaiting(member.version()))) {
-                if (application.first().source().isAbsent()) {
-                    removable.put(route, application.name());
-                }
-            } else {
-                removable.remove(route);
-            }
-        });
-        List<Route> heldBack = plan.routes().heldBack().keySet().stream()
-                .filter(route -> hasUrl(route, nameOrUrl))
+        List<Route> routes = plan.application(name)
+                .filter(application ->
+                        !application.isPresent() && application.first().source().isAbsent())
+                .map(application -> plan.routes().routesOf(name))
+                .orElse(List.of());
+        routes.stream()
+                .filter(route ->
+                        requester.allows(route) && (!requester.isLimited() || guards.isSetOnlyBy(route, requester)))
+                .forEach(route -> guards.remove(route, name));
+        boolean present =
+                plan.application(name).filter(MergedApplication::isPresent).isPresent();
+        List<String> notes = guards.routes().entrySet().stream()
+                .filter(guard -> guard.getValue().equals(name) && requester.allows(guard.getKey()))
+                .map(Map.Entry::getKey)
+                .filter(route -> !present || plan.closedRoutes().containsKey(route))
+                .sorted(Route.ORDER)
+                .map(plan.settings().policy().claims().tls()::url)
+                .map(url -> url + " was protected, so it answers 503 until you run 'scrimp reopen " + url + "'")
+                .limit(WireLimits.REPORT_LINES)
                 .toList();
-        removable.forEach((route, name) -> {
-            boolean named = name.equals(nameOrUrl)
-                    || hasUrl(route, nameOrUrl)
-                    || heldBack.stream().anyMatch(other -> Guards.overlap(route, other));
-            if (named && requester.allows(route) && (!requester.isLimited() || guards.isSetOnlyBy(route, requester))) {
-                guards.remove(route, name);
+        return new GuardChange(
+                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false);
+    }
+
+    /**
+     * Ends the guards of the closed routes of a host or a URL. The notes say what becomes public.
+     *
+     * @param backend whether the asker is a backend, which may end only the guards that its own definitions have set
+     */
+    public GuardChange reopening(String hostOrUrl, boolean backend, Collection<Guard> storedGuards, Instant now) {
+        var guards = new Guards(storedGuards, plan.settings().policy());
+        Set<Route> named = new HashSet<>();
+        Stream.concat(plan.closedRoutes().keySet().stream(), plan.routes().heldBack().keySet().stream())
+                .filter(route -> requester.allows(route) && isNamed(route, hostOrUrl))
+                .forEach(route -> named.addAll(guards.affectedRoutes(route)));
+        List<String> notes = new ArrayList<>();
+        for (Map.Entry<Route, ClosedRoute> entry : plan.closedRoutes().entrySet()) {
+            ClosedRoute closed = entry.getValue();
+            if (named.contains(entry.getKey())) {
+                String history = closed.url() + " was protected by " + closed.protection() + ". ";
+                if (backend && !guards.isSetOnlyBy(entry.getKey(), requester)) {
+                    return new GuardChange(List.of(), List.of(history + "Run this command on a load balancer."), true);
+                }
+                guards.reopen(entry.getKey());
+                notes.add(history + closed.effect());
             }
-        });
-        return guards.changes(now).stream().filter(Guard::removed).toList();
+        }
+        if (notes.size() > WireLimits.REPORT_LINES) {
+            String advice = "that host has too many closed routes to show; reopen them by their URLs";
+            return new GuardChange(List.of(), List.of(advice), true);
+        }
+        return new GuardChange(
+                guards.changes(now).stream().filter(Guard::removed).toList(), notes, false);
+    }
+
+    private boolean isNamed(Route route, String hostOrUrl) {
+        String withScheme = hostOrUrl.contains("://") ? hostOrUrl : "http://" + hostOrUrl;
+        return hostOrUrl.contains("/")
+                ? hasUrl(route, withScheme)
+                : route.host().equalsIgnoreCase(hostOrUrl);
     }
 
     /** A URL without a port also matches the default port, which is not 80 or 443 for an unprivileged process. */

@@ -87,6 +87,14 @@ record MergedApplication(Candidate first, List<Candidate> members, RolloutSnapsh
         return members.stream().allMatch(member -> member.source().claims().allowsPort(port));
     }
 
+    /** Returns false if all definitions only hold a place for something that is stopped, absent or waiting. */
+    boolean isPresent() {
+        return members.stream()
+                .anyMatch(member -> !member.isDormant()
+                        && !member.source().isAbsent()
+                        && !rollout.plan().keepsWaiting(member.version()));
+    }
+
     boolean rewritesPaths() {
         return first.settings().filters().stream()
                 .anyMatch(filter -> filter.unconditional() instanceof RewriteSpec rewrite

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.rollout.RolloutSnapshot;
 import io.scrimplb.membership.AddressText;
@@ -13,6 +14,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -47,6 +49,7 @@ public final class Plan {
     private final ProxySpec spec;
     private final List<ApplicationStatus> statuses;
     private final List<Problem> problems;
+    private final SortedMap<Route, ClosedRoute> closedRoutes;
 
     Plan(PlanSettings settings, Planner.Decisions decisions, List<Guard> guardChanges, Instant now) {
         this.settings = settings;
@@ -75,6 +78,7 @@ public final class Plan {
         spec = listeners.toSpec(specs);
         statuses = describeApplications();
         problems = findings.all();
+        closedRoutes = routes.reopenable(admission.accepted());
     }
 
     /** Returns what the proxy should do. The revision is 0. */
@@ -90,6 +94,11 @@ public final class Plan {
     /** Returns the problems, sorted by subject and without a date. */
     public List<Problem> problems() {
         return problems;
+    }
+
+    /** Returns the routes that answer 503 because of a guard. */
+    public SortedMap<Route, ClosedRoute> closedRoutes() {
+        return Collections.unmodifiableSortedMap(closedRoutes);
     }
 
     /** Returns one line for each problem that concerns the source with the given handle. */

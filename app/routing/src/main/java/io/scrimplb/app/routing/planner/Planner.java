@@ -117,12 +117,14 @@ public final class Planner {
         for (Candidate candidate : named) {
             for (Route route : candidate.routes()) {
                 guards.obstacle(candidate, route)
-                        .ifPresent(name -> heldBack.putIfAbsent(
+                        .ifPresent(required -> heldBack.putIfAbsent(
                                 candidate,
                                 RegistryProblem.PROTECTION_DIFFERS.of(
                                         arg("source", candidate.definition().place()),
                                         arg("url", tls.url(route)),
-                                        arg("holder", name))));
+                                        arg("holder", required.application()),
+                                        arg("protection", required.protection()),
+                                        arg("offered", ProtectionText.of(candidate.protections())))));
             }
         }
         if (heldBack.size() == named.size()) {

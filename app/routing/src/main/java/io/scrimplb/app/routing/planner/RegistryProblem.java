@@ -161,21 +161,21 @@ public enum RegistryProblem implements ProblemCode {
 
     // Guards, and routes that are closed.
     PROTECTION_DIFFERS(leftOut(
-            "{source} is left out, because it lacks the access filters with which {url} was served for {holder}.",
-            "Give it the same filters. Or stop the protected definition, and then run 'scrimp remove {url}'.")),
+            "{source} is left out, because {url} was served for {holder} with {protection}, but it has {offered}.",
+            "Give it the same protection. Or stop the protected definition, and then run 'scrimp reopen {url}'.")),
     TOO_MANY_GUARDS(notRouted(
             "The definition is refused, because the load balancer already guards {limit} protected routes.",
-            "Run 'scrimp remove' for applications that are gone.")),
+            "Run 'scrimp reopen' for the closed routes that 'scrimp status' lists.")),
     CLOSED_APPLICATION_GONE(closed(
-            "it was served with access filters",
-            "Define the application again, or run 'scrimp remove {url}' to open the route.")),
+            "it was served with {protection}",
+            "Define the application again, or run 'scrimp reopen {url}' to open the route.")),
     CLOSED_DEFINITION_INVALID(closed(
             "its definition is refused or is waiting for confirmation", "Correct, confirm or delete the definition.")),
     CLOSED_BEHIND_REWRITE(warning(
             Subject.APPLICATION,
             "Some requests for {name} get 503",
             "The protected route {url} of {holder} is closed, and so are the requests that {name} rewrites to its paths.",
-            "Define {holder} again, or run 'scrimp remove {url}' to open the route.")),
+            "Define {holder} again, or run 'scrimp reopen {url}' to open the route.")),
     PORT_OPEN_TO_ALL(warning(
             Subject.APPLICATION,
             "{name} is open to everyone",
@@ -216,9 +216,9 @@ public enum RegistryProblem implements ProblemCode {
             "application {holder} takes precedence there.",
             "Give one of the two applications another domain, path or port.")),
     ROUTE_PROTECTED(lostClaim(
-            "it lacks the access filters with which that route was served for {holder}.",
-            "Give it a password or an allow list. If the protected definition is gone, you can open the route"
-                    + " with 'scrimp remove {url}'.")),
+            "that route was served for {holder} with {protection}, and this definition has {offered}.",
+            "Give it the same protection, or a password or an allow list for all its requests. To serve it as it is,"
+                    + " run 'scrimp reopen {url}'.")),
     ROUTE_OF_LOGIN(lostClaim("application {holder} needs that path for a login.", "Use another path.")),
     ROUTE_OF_CONSOLE(lostClaim("that is the domain of the console.", "Use another domain.")),
     HOST_PASSED_THROUGH(lostClaim(

@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.RegistryProblem.Obstacle;
 import io.scrimplb.membership.Claims;
 import java.net.InetAddress;
@@ -21,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -209,10 +211,13 @@ final class RouteAssignment {
     }
 
     private Optional<Obstacle> guard(Candidate candidate, Route route) {
-        Optional<String> guardedFor = guards.obstacle(candidate, route);
-        guardedFor.ifPresent(name -> heldBack.putIfAbsent(route, candidate));
-        return guardedFor.map(
-                name -> RegistryProblem.ROUTE_PROTECTED.obstacle(arg("holder", name), arg("url", tls.url(route))));
+        Optional<Guards.Requirement> requirement = guards.obstacle(candidate, route);
+        requirement.ifPresent(required -> heldBack.putIfAbsent(route, candidate));
+        return requirement.map(required -> RegistryProblem.ROUTE_PROTECTED.obstacle(
+                arg("holder", required.application()),
+                arg("protection", required.protection()),
+                arg("offered", ProtectionText.of(candidate.protections())),
+                arg("url", tls.url(route))));
     }
 
     /** Closes the routes of refused definitions and of guards, unless they are served. Call this after {@link #assign}. */
@@ -239,13 +244,10 @@ final class RouteAssignment {
         }
 
         closed.forEach((route, name) -> {
-            RegistryProblem code = invalid.contains(route)
-                    ? RegistryProblem.CLOSED_DEFINITION_INVALID
-                    : RegistryProblem.CLOSED_APPLICATION_GONE;
             if (!heldBack.containsKey(route)) {
                 fallback(route)
                         .ifPresent(other ->
-                                findings.add(code.about(name, arg("url", tls.url(route)), arg("other", other.name()))));
+                                findings.add(closedFinding(route, name, other.name(), invalid.contains(route))));
             }
             if (sharesServer(route)) {
                 rewritingBeside(route)
@@ -255,6 +257,17 @@ final class RouteAssignment {
             }
         });
         closeLoginHosts();
+    }
+
+    private Problem closedFinding(Route route, String name, String other, boolean invalid) {
+        String url = tls.url(route);
+        return invalid
+                ? RegistryProblem.CLOSED_DEFINITION_INVALID.about(name, arg("url", url), arg("other", other))
+                : RegistryProblem.CLOSED_APPLICATION_GONE.about(
+                        name,
+                        arg("url", url),
+                        arg("protection", guards.requirement(route).protection()),
+                        arg("other", other));
     }
 
     /** Keeps the wildcards of limited credentials from receiving the requests of a login service. */
@@ -311,6 +324,65 @@ final class RouteAssignment {
         }
         hosts.add(Claims.ANY_DOMAIN);
         return hosts;
+    }
+
+    /**
+     * Describes the guarded routes that no present definition serves.
+     *
+     * @param candidates all accepted definitions
+     */
+    SortedMap<Route, ClosedRoute> reopenable(List<Candidate> candidates) {
+        Set<Route> idle = guards.routes().keySet();
+        idle.removeIf(route -> served.containsKey(route) && served.get(route).isPresent());
+        Map<Route, Candidate> claimants = new HashMap<>();
+        for (Candidate candidate : idle.isEmpty() ? List.<Candidate>of() : candidates) {
+            for (Route route : candidate.routes()) {
+                if (guards.obstacle(candidate, route).isPresent()) {
+                    guards.affectedRoutes(route)
+                            .forEach(guarded ->
+                                    claimants.merge(guarded, candidate, BinaryOperator.minBy(Candidate.ORDER)));
+                }
+            }
+        }
+        // A stopped container that holds nobody back is an outage, and not a closed route.
+        idle.removeIf(route -> served.containsKey(route) && !claimants.containsKey(route));
+        SortedMap<Route, ClosedRoute> described = new TreeMap<>(Route.ORDER);
+        for (Route route : idle) {
+            Guards.Requirement required = guards.requirement(route);
+            Optional<Candidate> next = Optional.ofNullable(claimants.get(route))
+                    .or(() -> fallback(route).map(MergedApplication::first));
+            if (next.filter(covering -> !claimants.containsKey(route)
+                            && covering.name().equals(required.application())
+                            && !closed.containsKey(route))
+                    .isEmpty()) {
+                described.put(
+                        route,
+                        new ClosedRoute(
+                                tls.url(route),
+                                route.host(),
+                                required.application(),
+                                required.protection(),
+                                effect(route, next)));
+            }
+        }
+        return described;
+    }
+
+    private String effect(Route route, Optional<Candidate> next) {
+        String direct = next.map(candidate -> candidate.isProtected()
+                        ? "it leads to " + candidate.name() + ", which has "
+                                + ProtectionText.of(candidate.protections())
+                        : "it becomes public, and leads to " + candidate.name())
+                .orElse("any application may take it, even without protection");
+        List<String> rewriters = rewritingBeside(route)
+                .map(MergedApplication::name)
+                .distinct()
+                .sorted()
+                .toList();
+        return "Once reopened, " + direct + "."
+                + (sharesServer(route) && !rewriters.isEmpty()
+                        ? " Its paths are then also served through " + Findings.listed(rewriters) + "."
+                        : "");
     }
 
     private boolean isOpen(ListenPort port) {

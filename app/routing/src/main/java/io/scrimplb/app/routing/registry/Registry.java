@@ -247,7 +247,13 @@ public final class Registry {
         List<LeaseStatus> leased = leases.values().stream()
                 .map(lease -> current.lease(lease.id(), lease.application().name()))
                 .toList();
-        return new RegistryStatus(shown, current.applications(), leased, problems, current.definitionsInForce());
+        return new RegistryStatus(
+                shown,
+                current.applications(),
+                leased,
+                problems,
+                List.copyOf(current.closedRoutes().values()),
+                current.definitionsInForce());
     }
 
     /** Returns the problems to report to each member that has announced, by member ID. */
@@ -481,7 +487,7 @@ public final class Registry {
         guardListener = listener;
     }
 
-    /** Adds guards from disk, from a peer or from {@link #removals}. For each route, the latest wins. */
+    /** Adds guards from disk, from a peer or from {@link #guardChange}. For each route, the latest wins. */
     public boolean mergeGuards(Collection<Guard> received) {
         boolean changed = false;
         for (Guard guard : received) {
@@ -573,9 +579,13 @@ public final class Registry {
         return planFor(definitions);
     }
 
-    /** Returns the guards to store for a member's {@code scrimp remove}, or empty if it has not announced yet. */
-    public Optional<List<Guard>> removals(Member member, String nameOrUrl) {
-        return answerTo(member).map(answer -> answer.removals(nameOrUrl, guards.values(), clock.instant()));
+    /** Answers a member's {@code scrimp remove} or {@code scrimp reopen}, or returns empty if it has not announced yet. */
+    public Optional<InquiryAnswer.GuardChange> guardChange(Member member, Inquiry inquiry) {
+        return answerTo(member)
+                .map(answer -> inquiry.question() == Inquiry.Question.REMOVING
+                        ? answer.removal(inquiry.subject(), guards.values(), clock.instant())
+                        : answer.reopening(
+                                inquiry.subject(), member.role() == Role.BACKEND, guards.values(), clock.instant()));
     }
 
     private Optional<InquiryAnswer> answerTo(Member member) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.Definition;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.app.routing.planner.MemberStatus;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
  * @param applications the applications, sorted by name
  * @param leases the servers registered without a backend process, sorted by ID
  * @param problems the problems, sorted by subject
+ * @param closedRoutes the routes that answer 503 because their protection is gone
  * @param definitions the definition that supplies each application's settings, keyed by application name
  */
 public record RegistryStatus(
@@ -27,8 +29,10 @@ public record RegistryStatus(
         List<ApplicationStatus> applications,
         List<LeaseStatus> leases,
         List<Problem> problems,
+        List<ClosedRoute> closedRoutes,
         Map<String, Definition> definitions) {
-    public static final RegistryStatus EMPTY = new RegistryStatus(List.of(), List.of(), List.of(), List.of(), Map.of());
+    public static final RegistryStatus EMPTY =
+            new RegistryStatus(List.of(), List.of(), List.of(), List.of(), List.of(), Map.of());
 
     public RegistryStatus {
         members = List.copyOf(members);

@@ -50,7 +50,7 @@ final class ExplainAdviceTest {
                 Optional.empty(),
                 new Fate(Fate.Kind.ANSWERED, 404, "404", Optional.empty()),
                 List.of());
-        return new ExplainAdvice(() -> status, lookup).about(request, unknown);
+        return new ExplainAdvice(() -> status, List::of, lookup).about(request, unknown);
     }
 
     @Test

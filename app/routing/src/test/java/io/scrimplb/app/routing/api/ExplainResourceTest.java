@@ -35,6 +35,7 @@ class ExplainResourceTest {
                         () -> {
                             throw new AssertionError("not asked");
                         },
+                        List::of,
                         text -> text),
                 client);
 
@@ -59,6 +60,7 @@ class ExplainResourceTest {
                 () -> {
                     throw new AssertionError("not asked");
                 },
+                List::of,
                 text -> text);
         CompletableFuture<Void> pending = CompletableFuture.runAsync(() -> ask(resource, "10.0.0.7"));
         first.await();

@@ -63,16 +63,16 @@ class GuardsTest {
         return answer();
     }
 
-    private String remove(String machine, String nameOrUrl) {
-        cluster.remove(machine, nameOrUrl);
+    private String reopen(String machine, String hostOrUrl) {
+        cluster.reopen(machine, hostOrUrl);
         return answer();
     }
 
     private String followHint() {
-        Matcher hint = Pattern.compile("'scrimp remove (\\S+)'")
+        Matcher hint = Pattern.compile("'scrimp reopen (\\S+)'")
                 .matcher(cluster.problems().toString());
         assertThat(hint.find()).as("a hint in %s", cluster.problems()).isTrue();
-        return remove("lb", hint.group(1));
+        return reopen("lb", hint.group(1));
     }
 
     private List<Integer> ports() {
@@ -389,8 +389,8 @@ class GuardsTest {
         run("one", ADMIN);
         run("one");
 
-        assertThat(remove("shop", "admin")).isEqualTo("503");
-        assertThat(remove("one", "https://a.test/admin/")).isEqualTo("site open");
+        assertThat(reopen("shop", "a.test")).isEqualTo("503");
+        assertThat(reopen("one", "https://a.test/admin/")).isEqualTo("site open");
     }
 
     @Test
@@ -398,12 +398,73 @@ class GuardsTest {
         run("one", ADMIN);
         run("two", ADMIN);
         cluster.leave("one");
-        assertThat(cluster.registry.removals(cluster.member("lb"), "admin")).contains(List.of());
+        assertThat(cluster.reopen("lb", "a.test").guards()).isEmpty();
 
         cluster.leave("two");
+        cluster.remove("lb", "admin");
 
-        assertThat(remove("lb", "admin")).isEqualTo("site open");
+        assertThat(answer()).isEqualTo("503");
         assertThat(cluster.registry.backendsToSave()).hasSize(1);
+        assertThat(reopen("lb", "a.test")).isEqualTo("site open");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void removingTheOldNameDoesNotPublishARenamedApplication(boolean removedFirst) {
+        run("one", ADMIN);
+        run("one");
+        if (removedFirst) {
+            cluster.remove("lb", "admin");
+        }
+        run("one", file("renamed", URL, OPEN, 20));
+        cluster.remove("lb", "admin");
+
+        assertThat(answer()).isEqualTo("503");
+        assertThat(cluster.reopen("lb", "a.test").notes())
+                .singleElement()
+                .asString()
+                .contains("becomes public, and leads to renamed");
+        assertThat(answer()).isEqualTo("renamed open");
+    }
+
+    @Test
+    void aBackendReopensOnlyWhatItsOwnDefinitionsProtected() {
+        run("one", ADMIN);
+        run("one");
+        run("two");
+
+        assertThat(cluster.reopen("two", "a.test").notes())
+                .singleElement()
+                .asString()
+                .contains("on a load balancer");
+        assertThat(answer()).isEqualTo("503");
+        assertThat(reopen("one", "a.test")).isEqualTo("site open");
+    }
+
+    @Test
+    void aClosedRouteThatHoldsNobodyBackIsListedButIsNoProblem() {
+        run("one", ADMIN);
+        run("one");
+        run("web");
+
+        assertThat(cluster.problems()).isEmpty();
+        assertThat(cluster.registry.status().closedRoutes())
+                .singleElement()
+                .extracting(ClosedRoute::description)
+                .asString()
+                .contains("a.test", "admin was served there with an allow list", "on one", "scrimp reopen");
+    }
+
+    @Test
+    void aChangedRuleForOnePathOnAnotherMachineIsNamedBesideTheOldOne() {
+        String rule = "{\"filters\": [{\"when\": {\"paths\": \"/admin\"}, \"allow\": \"%s\"}]}";
+        run("one", file("shop", "a.test/", rule.formatted("10.1.0.0/16"), 10));
+        run("one");
+        run("two", file("shop", "a.test/", rule.formatted("10.2.0.0/16"), 20));
+
+        assertThat(String.join(" ", cluster.problems()))
+                .containsPattern("allow list \\(10.1.0.0/16\\) for /admin from \\S+ on one")
+                .containsPattern("allow list \\(10.2.0.0/16\\) for /admin from \\S+ on two");
     }
 
     @Test
@@ -454,7 +515,7 @@ class GuardsTest {
         assertThat(run("one", ADMIN)).isEqualTo("503");
         assertThat(cluster.problems()).anyMatch(line -> line.contains("already guards 10000"));
         assertThat(Definitions.answer(cluster.registry.spec(), "h0.test/admin")).isEqualTo("503");
-        assertThat(remove("lb", "many")).isEqualTo("admin protected");
+        assertThat(reopen("lb", "h0.test")).isEqualTo("admin protected");
     }
 
     @Test
@@ -493,7 +554,9 @@ class GuardsTest {
                 .spec();
         cluster.limited("shop", token("a.test"));
 
-        assertThat(remove("shop", "admin")).isEqualTo("503");
+        assertThat(reopen("shop", "a.test")).isEqualTo("503");
+        assertThat(reopen("shop", URL)).isEqualTo("503");
+        assertThat(reopen("shop", "a.test/own")).isEqualTo("503");
         assertThat(Definitions.answer(cluster.registry.spec(), "a.test/own")).isEqualTo("site open");
     }
 

@@ -69,6 +69,9 @@ class PlannerPropertiesTest {
         /** The name that the last event removed, or whose override it opened. */
         String openedName = "";
 
+        /** Whether the last step has reopened a route. */
+        boolean reopened;
+
         History(long seed) {
             random = new Random(seed);
             MACHINES.keySet().forEach(machine -> sources.put(machine, new TreeMap<>()));
@@ -81,6 +84,7 @@ class PlannerPropertiesTest {
         void next() {
             cluster.pass(Duration.ofSeconds(1));
             openedName = "";
+            reopened = false;
             String machine = any(MACHINES.keySet());
             String id = any(List.of("file1", "file2", "service"));
             Map<String, Application> own = sources.get(machine);
@@ -104,8 +108,9 @@ class PlannerPropertiesTest {
                     cluster.decide("applications", overrides);
                 }
                 case 6 -> {
-                    openedName = any(NAMES);
-                    cluster.remove("lb", openedName);
+                    cluster.remove("lb", any(NAMES));
+                    reopened = random.nextBoolean()
+                            && !cluster.reopen("lb", any(URLS)).guards().isEmpty();
                 }
                 default -> own.put(id, definition(id));
             }
@@ -206,7 +211,8 @@ class PlannerPropertiesTest {
                     Set<Served> before = protectors.computeIfAbsent(url, first -> new HashSet<>());
                     boolean opened = before.stream().anyMatch(served -> {
                         Application now = history.sources.get(served.machine()).get(served.id());
-                        return served.name().equals(history.openedName)
+                        return history.reopened
+                                || served.name().equals(history.openedName)
                                 || (now != null && !now.isClosed() && opensOrCovers(history, now, served.name(), url));
                     });
                     if (opened) {

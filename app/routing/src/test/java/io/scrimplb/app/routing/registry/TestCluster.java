@@ -15,10 +15,12 @@ import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.Guard;
+import io.scrimplb.app.routing.planner.InquiryAnswer;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
@@ -335,10 +337,21 @@ public final class TestCluster {
     }
 
     /** Runs {@code scrimp remove} on a machine. */
-    public void remove(String machine, String nameOrUrl) {
-        List<Guard> removals = registry.removals(member(machine), nameOrUrl).orElseThrow();
-        guards.addAll(removals);
-        registry.mergeGuards(removals);
+    public void remove(String machine, String name) {
+        change(machine, Inquiry.Question.REMOVING, name);
+    }
+
+    /** Runs {@code scrimp reopen} on a machine. */
+    public InquiryAnswer.GuardChange reopen(String machine, String hostOrUrl) {
+        return change(machine, Inquiry.Question.REOPENING, hostOrUrl);
+    }
+
+    private InquiryAnswer.GuardChange change(String machine, Inquiry.Question question, String subject) {
+        var change = registry.guardChange(member(machine), new Inquiry(1, question, subject, ""))
+                .orElseThrow();
+        guards.addAll(change.guards());
+        registry.mergeGuards(change.guards());
+        return change;
     }
 
     public static RegistryPolicy policy(SharedConfig config) {

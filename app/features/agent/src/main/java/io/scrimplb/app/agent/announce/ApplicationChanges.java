@@ -54,7 +54,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@code scrimp add}, {@code edit} and {@code remove} by modifying application files. Thread-safe; methods
+ * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reopen}. Thread-safe; methods
  * may block for several seconds.
  *
  * <p>First, a load balancer checks the change for conflicts with applications on other machines. Then this class
@@ -153,14 +153,6 @@ public final class ApplicationChanges implements MembershipEvents {
      * @param editable whether the definition comes from an application file; see {@link #file}
      */
     public record Defined(List<Application> endpoints, ValueOrigin origin, boolean editable) {}
-
-    /**
-     * The result of a removal.
-     *
-     * @param deleted whether a definition was deleted. Otherwise, only closed routes were reopened
-     * @param notes one-line notes for the user
-     */
-    public record Removal(boolean deleted, List<String> notes) {}
 
     private final ApplicationFiles files;
     private final Optional<Path> state;
@@ -553,25 +545,19 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /**
-     * Removes an application from its file, and reopens the routes that load balancers keep closed in its absence.
+     * Removes an application from its file, or else makes the load balancers drop its absent definitions. Routes that were
+     * protected stay closed.
      *
-     * @param name the application's name, or the URL of a closed route
-     * @return empty if there was nothing to remove
+     * @return one-line notes for the user, or empty if there was nothing to remove
      */
-    public synchronized Optional<Removal> remove(String name) throws RefusedException {
-        // A container is still reported for a while after its deletion, which must not delay reopening its routes.
-        List<Application> endpoints = announcer.defined().getOrDefault(name, List.of());
-        if (!endpoints.isEmpty() && endpoints.stream().allMatch(OfferedApplications::isIdleContainer)) {
-            Placement answer = release(name);
-            if (answer.state() == Placement.State.RELEASED) {
-                return Optional.of(new Removal(false, answer.notes()));
-            }
-        }
+    public synchronized Optional<List<String>> remove(String name) throws RefusedException {
         Optional<ApplicationFile> home = file(name);
         if (home.isEmpty()) {
-            return Optional.of(release(name))
-                    .filter(answer -> answer.state() == Placement.State.RELEASED)
-                    .map(answer -> new Removal(false, answer.notes()));
+            Placement answer = askAll(Inquiry.Question.REMOVING, name);
+            if (answer.state() != Placement.State.RELEASED && !answer.notes().isEmpty()) {
+                throw new RefusedException("it is already gone. " + String.join("; ", answer.notes()));
+            }
+            return Optional.of(answer.notes()).filter(notes -> answer.state() == Placement.State.RELEASED);
         }
         ApplicationFile before = valid(home.get(), name);
         try {
@@ -579,28 +565,38 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (UneditableException e) {
             throw uneditable(name, e);
         }
-        return Optional.of(new Removal(true, finishRemoval(name)));
+        return Optional.of(finishRemoval(name));
     }
 
-    /** Reopens the routes of an application whose definition was deleted, unless this process has another definition. */
+    /** Tells the load balancers that a definition was deleted on purpose, unless this process has another definition. */
     synchronized List<String> finishRemoval(String name) {
         Optional<ValueOrigin> other = announcer.origin(name);
         if (other.isPresent()) {
             return List.of(name + " is still defined in " + other.get());
         }
         try {
-            return release(name).notes();
+            return askAll(Inquiry.Question.REMOVING, name).notes();
         } catch (RefusedException e) {
-            return List.of(e.getMessage() + ". If " + name
-                    + " was protected, its routes answer 503 until you repeat this command");
+            return List.of(String.valueOf(e.getMessage()));
         }
     }
 
     /**
-     * Reports a removal to every load balancer. One that heard of it only from a peer might still have the definition,
+     * Reopens the closed routes of a host or a URL.
+     *
+     * @param dryRun whether only to tell what would happen
+     * @return one line for each route, which says what becomes public
+     */
+    public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
+        return askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+                .notes();
+    }
+
+    /**
+     * Asks every load balancer. One that heard of a change only from a peer might still have the definition,
      * and would guard its routes again.
      */
-    private Placement release(String nameOrUrl) throws RefusedException {
+    private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
         long end = System.nanoTime() + PATIENCE.toNanos();
         Map<String, Long> numbers = new HashMap<>();
         Map<Long, Placement> received = new HashMap<>();
@@ -612,7 +608,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
                 if (!received.containsKey(number)) {
                     awaited.add(number);
-                    var inquiry = new Inquiry(number, Inquiry.Question.REMOVING, nameOrUrl, "");
+                    var inquiry = new Inquiry(number, question, subject, "");
                     cluster.get().ifPresent(joined -> joined.inquire(balancer.id(), inquiry));
                 }
             }
@@ -622,7 +618,8 @@ public final class ApplicationChanges implements MembershipEvents {
             received.putAll(collect(awaited, ASK_AGAIN.after(round)));
         }
         return received.values().stream()
-                .max(Comparator.comparing(answer -> answer.state() == Placement.State.RELEASED))
+                .max(Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
+                        .thenComparing(answer -> answer.notes().size()))
                 .orElseThrow(() -> new RefusedException(NO_ANSWER));
     }
 

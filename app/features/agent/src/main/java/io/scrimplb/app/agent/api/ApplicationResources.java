@@ -17,6 +17,7 @@ public final class ApplicationResources {
         List<Resource> resources = new ArrayList<>();
         resources.addAll(DrainResources.of(host::drains));
         resources.addAll(LocalApplicationResources.of(host.changes(), documents));
+        resources.add(new ReopenResource(host.changes()).resource());
         resources.addAll(DeployResources.of(host.deploys(), host.changes()));
         resources.addAll(new ConfirmationResources(host.containers()).resources());
         resources.add(new ContainerResource(host.containers(), host.changes()).resource());

@@ -106,10 +106,8 @@ public final class LocalApplicationResources {
     /** Whether clients can use an application; see {@link ApplicationChanges#examine}. */
     public record Checked(Placement.State state, List<String> findings) {}
 
-    /** The response to {@code scrimp remove}. The message is {@link #REOPENED} unless a definition was deleted. */
-    public record Removed(String message, List<String> notes) {
-        public static final String REOPENED = "reopened";
-    }
+    /** The response to {@code scrimp remove}. */
+    public record Removed(String message, List<String> notes) {}
 
     private final ApplicationChanges changes;
     private final Optional<ApplicationDocuments> documents;
@@ -320,19 +318,16 @@ public final class LocalApplicationResources {
                 return Reply.text(400, "nothing was changed; a removal does not support dry-run");
             }
             Stored stored = document(name);
-            Optional<ApplicationChanges.Removal> removal = stored == null
+            Optional<List<String>> notes = stored == null
                     ? changes.remove(name)
-                    : Optional.of(new ApplicationChanges.Removal(
-                            true,
-                            documents
-                                    .orElseThrow()
-                                    .remove(stored, request.caller().name())));
-            if (removal.isEmpty()) {
+                    : Optional.of(documents
+                            .orElseThrow()
+                            .remove(stored, request.caller().name()));
+            if (notes.isEmpty()) {
                 return UNKNOWN;
             }
-            String action = removal.get().deleted() ? "removed" : Removed.REOPENED;
-            log.info("{} has {} {}", request.caller().name(), action, QuotedText.line(name));
-            return Reply.jsonLine(200, new Removed(action, removal.get().notes()));
+            log.info("{} has removed {}", request.caller().name(), QuotedText.line(name));
+            return Reply.jsonLine(200, new Removed("removed", notes.get()));
         });
     }
 }

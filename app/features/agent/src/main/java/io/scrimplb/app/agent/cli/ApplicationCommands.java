@@ -238,13 +238,12 @@ public record ApplicationCommands(CommandContext context) {
     public CommandSpec remove() {
         CommandSpec spec = CommandSpecs.create(
                 "remove",
-                "Removes an application and its file, or reopens closed routes.",
+                "Removes an application and its file.",
                 "",
                 "Example:  scrimp remove wiki",
                 "",
                 "Requests in flight finish. New ones go to the application at /, if there is one.",
-                "If a protected application disappears in another way, its paths are closed (503)",
-                "until you run this command with its name or URL.");
+                "The routes of a protected application answer 503 instead, until 'scrimp reopen'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
@@ -268,8 +267,7 @@ public record ApplicationCommands(CommandContext context) {
             if (removed.isEmpty()) {
                 throw DefinitionCommands.notHere(search, name);
             }
-            boolean reopened = removed.stream().map(Removed::message).allMatch(Removed.REOPENED::equals);
-            context.out().println((reopened ? "reopened the routes of " : "removed ") + name);
+            context.out().println("removed " + name);
             removed.forEach(answer -> printNotes(answer.notes()));
             elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
             return ExitCode.OK;

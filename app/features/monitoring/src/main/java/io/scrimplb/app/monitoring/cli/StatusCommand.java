@@ -9,6 +9,8 @@ import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
+import io.scrimplb.app.routing.api.ClosedRouteResource;
+import io.scrimplb.app.routing.planner.ClosedRoute;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.Status;
 import io.scrimplb.io.Json;
@@ -75,8 +77,14 @@ public record StatusCommand(CommandContext context) {
         Optional<BanCounts> bans =
                 process.find("/api/v1/bans?limit=0").map(page -> ProcessApi.bind(page, BanCounts.class));
         bans.ifPresent(counts -> all.set("bans", Json.tree(counts)));
+        List<ClosedRoute> closed = process.find(ClosedRouteResource.PATH)
+                .map(page ->
+                        ProcessApi.bind(page, ClosedRouteResource.Listing.class).routes())
+                .orElse(List.of());
+        closed.stream().map(Json::tree).forEach(all.putArray("closed-routes")::add);
         if (!json) {
             print(fleet, applications, sentence);
+            printClosedRoutes(closed);
             bans.ifPresent(this::printBans);
 
         } else {
@@ -123,12 +131,21 @@ public record StatusCommand(CommandContext context) {
                     .forEach(problem ->
                             out.println("- " + (problem.isError() ? "error: " : "warning: ") + problem.sentence()));
             if (fleet.problems().size() > MAX_PROBLEMS) {
-                out.println("… and " + (fleet.problems().size() - MAX_PROBLEMS) + " more");
+                out.println(omitted(fleet.problems().size() - MAX_PROBLEMS));
             }
         }
         if (fleet.isBackend()) {
             out.println();
             out.println("Run this command on a load balancer to see traffic and the applications of other backends.");
+        }
+    }
+
+    private void printClosedRoutes(List<ClosedRoute> closed) {
+        if (!closed.isEmpty()) {
+            context.out().println();
+            context.out().println("CLOSED ROUTES");
+            first(closed).forEach(route -> context.out().println("- " + route.description()));
+            more(closed, context.out());
         }
     }
 
@@ -160,7 +177,7 @@ public record StatusCommand(CommandContext context) {
         }
         List<String> lines = table.lines();
         if (sorted.size() > MAX_ROWS) {
-            lines.add("… and " + (sorted.size() - MAX_ROWS) + " more");
+            lines.add(omitted(sorted.size() - MAX_ROWS));
         }
         return lines;
     }
@@ -192,13 +209,17 @@ public record StatusCommand(CommandContext context) {
                                 : ": " + fleet.problems().get(0).details());
     }
 
+    private static String omitted(int count) {
+        return "… and " + count + " more; 'scrimp status --json' lists all";
+    }
+
     private static <T> List<T> first(List<T> all) {
         return all.subList(0, Math.min(MAX_ROWS, all.size()));
     }
 
     private static void more(List<?> all, PrintWriter out) {
         if (all.size() > MAX_ROWS) {
-            out.println("… and " + (all.size() - MAX_ROWS) + " more");
+            out.println(omitted(all.size() - MAX_ROWS));
         }
     }
 }

@@ -42,6 +42,7 @@ public final class ConsoleFiles {
             script("containers.js"),
             script("source.js"),
             script("wildcards.js"),
+            script("closed.js"),
             script("machines.js"),
             script("requests.js"),
             script("events.js"),

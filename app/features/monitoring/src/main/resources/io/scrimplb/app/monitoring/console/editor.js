@@ -329,7 +329,7 @@ const Health = ({ values, field }) => html`
     }
   </fieldset>`;
 
-/** Only an owner's removal reopens the routes of a protected application. */
+/** Only an owner's removal also drops the definitions of absent machines. */
 function remove({ name, place }, { owner }) {
   change({
     title: `Remove ${name}?`,

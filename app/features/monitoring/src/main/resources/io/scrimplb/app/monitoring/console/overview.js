@@ -1,6 +1,7 @@
 // The first page: whether all is well, what is wrong, and the applications.
 import { drainAt } from './actions.js';
 import { TrafficCard, Trend } from './charts.js';
+import { ClosedRoutes } from './closed.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
 import { ago, bytes, count, duration, localTimes, moment, plural, transfer } from './format.js';
@@ -282,6 +283,7 @@ function Welcome() {
   const { site } = useContext(Shared);
   return html`
     ${site.problems.length > 0 && html`<${Headline} />`}
+    <${ClosedRoutes} />
     <section class="card welcome" id="empty">
       <img src="/console/icon.svg" alt="" width="64" height="64" />
       ${site.problems.length ? html`<h2>No application yet</h2>` : html`<h1>No application yet</h1>`}
@@ -300,6 +302,7 @@ export function OverviewPage({ route }) {
       <${Headline} />
       <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of requests in the last minute were at least this fast">${duration(slowest)}</span>`]]} />
     </div>
+    <${ClosedRoutes} />
     <${Applications} query=${route.query} />
     <div class="columns activity">
       <div><${TrafficCard} /><${FlowCard} /></div>

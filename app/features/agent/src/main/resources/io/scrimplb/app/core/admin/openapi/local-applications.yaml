@@ -86,7 +86,7 @@ paths:
         "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
     delete:
-      summary: Remove an application from its file, or reopen its closed routes. Returns 409 if the application is defined by a label, a flag or the configuration file
+      summary: Remove an application from its file. Returns 409 if the application is defined by a label, a flag or the configuration file
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
       responses:

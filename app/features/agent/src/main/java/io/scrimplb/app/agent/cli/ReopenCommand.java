@@ -1,0 +1,53 @@
+package io.scrimplb.app.agent.cli;
+
+import io.scrimplb.app.agent.api.ReopenResource;
+import io.scrimplb.app.core.cli.CommandContext;
+import io.scrimplb.app.core.cli.CommandFailure;
+import io.scrimplb.app.core.cli.CommandSpecs;
+import io.scrimplb.app.core.cli.ConfigFlags;
+import io.scrimplb.app.core.cli.ExitCode;
+import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.io.Json;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Implements {@code scrimp reopen}. */
+public record ReopenCommand(CommandContext context) {
+
+    public CommandSpec spec() {
+        CommandSpec spec = CommandSpecs.create(
+                "reopen",
+                "Opens a route that is closed because its protection is gone.",
+                "",
+                "Examples:  scrimp reopen blog.example.com",
+                "           scrimp reopen https://example.com/admin",
+                "",
+                "Says what will become public, and asks first. 'scrimp status' lists closed routes.",
+                "A backend can reopen only what its own definitions protected.");
+        Supplier<Optional<String>> route =
+                CommandSpecs.argument(spec, "HOST|URL", true, "All closed routes of a host, or one route");
+        BooleanSupplier yes = CommandSpecs.flag(spec, "Reopens without asking", "-y", "--yes");
+        ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
+        return CommandSpecs.runs(spec, () -> {
+            ProcessApi process = ProcessApi.find(context.locate(flags));
+            reopen(process, route.get().orElseThrow(), "?dry-run=true").forEach(context.out()::println);
+            context.out().flush();
+            if (!yes.getAsBoolean() && !(context.interactive().getAsBoolean() && context.confirms("Reopen?"))) {
+                throw new CommandFailure("nothing was reopened; to go ahead, add --yes");
+            }
+            reopen(process, route.get().orElseThrow(), "");
+            context.out().println("Reopened.");
+            return ExitCode.OK;
+        });
+    }
+
+    private static List<String> reopen(ProcessApi process, String route, String query) {
+        return ProcessApi.bind(
+                        process.post(ReopenResource.PATH + query, Json.object().put("route", route)),
+                        ReopenResource.Reopened.class)
+                .effects();
+    }
+}

@@ -1,0 +1,37 @@
+package io.scrimplb.app.routing.api;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.core.admin.Access;
+import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.routing.catalogue.RoutingProblem;
+import io.scrimplb.app.routing.planner.ClosedRoute;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** Lists the closed routes in the API and in {@code scrimp doctor}. They are problems only if they hold somebody back. */
+public record ClosedRouteResource(Supplier<List<ClosedRoute>> routes) implements Feature {
+
+    public static final String PATH = "/api/v1/closed-routes";
+
+    /** The closed routes, sorted by port, host and path. */
+    public record Listing(List<ClosedRoute> routes) {}
+
+    @Override
+    public void open(FeatureContext context) {
+        context.addResources(List.of(
+                new Resource("GET", PATH, Access.READ, request -> Reply.jsonLine(200, new Listing(routes.get())))));
+        context.addExamination(this);
+    }
+
+    @Override
+    public List<Problem> examine() {
+        return routes.get().stream()
+                .map(route -> RoutingProblem.ROUTE_CLOSED.about(route.url(), arg("description", route.description())))
+                .toList();
+    }
+}

@@ -1,0 +1,82 @@
+package io.scrimplb.app.routing.planner;
+
+import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.routing.planner.Guard.Protection;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Describes access filters in the operator's words, without user names or secrets. Stateless. */
+final class ProtectionText {
+
+    /** Maximum length of a summary, because each guard stores one for each of its sources. */
+    private static final int MAX_CHARS = 120;
+
+    private ProtectionText() {}
+
+    /** Returns a summary of the access filters in a list, such as "an allow list (10.0.0.0/8) for /admin". */
+    static String summary(List<FilterSpec> filters) {
+        String text = filters.stream()
+                .filter(filter -> filter.protection() == FilterSpec.Protection.ACCESS)
+                .map(filter -> kind(filter.unconditional()) + condition(filter))
+                .distinct()
+                .collect(Collectors.joining(" and "));
+        return QuotedText.printable(text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text);
+    }
+
+    private static String kind(FilterSpec filter) {
+        if (filter instanceof AuthSpec auth) {
+            return auth.login().isEmpty() ? "a password" : "the login " + auth.login();
+        } else if (filter instanceof AllowSpec allow) {
+            return "an allow list (" + Findings.listed(allow.networks()) + ")";
+        } else if (filter instanceof DenySpec deny) {
+            return "a deny list (" + Findings.listed(deny.networks()) + ")";
+        }
+        return filter instanceof ClientCertificateSpec ? "a client certificate" : "a fixed refusal";
+    }
+
+    private static String condition(FilterSpec filter) {
+        if (!(filter instanceof ConditionalSpec conditional)) {
+            return "";
+        }
+        List<String> paths = conditional.when().paths();
+        return " for " + (paths.isEmpty() ? "some requests" : Findings.listed(paths));
+    }
+
+    /** Describes the filters of a guard or a definition, each with the newest place that defines it. */
+    static String of(List<Protection> protections) {
+        if (protections.isEmpty()) {
+            return "no protection";
+        }
+        return protections.stream()
+                .filter(protection -> protections.stream()
+                        .noneMatch(other ->
+                                other.hash().equals(protection.hash()) && other.timeMillis() > protection.timeMillis()))
+                .map(protection -> (protection.summary().isEmpty() ? "access filters" : protection.summary()) + " from "
+                        + place(protection))
+                .distinct()
+                .collect(Collectors.joining(" and "));
+    }
+
+    /** Reads a {@link Definition#identity}. */
+    private static String place(Protection protection) {
+        String[] identity = protection.source().split(" ", 3);
+        if (protection.layer() == Guard.Layer.OVERRIDE || identity.length < 3) {
+            return "the console";
+        }
+        String id = QuotedText.printable(identity[2]);
+        return switch (Origin.Kind.valueOf(identity[1])) {
+            case DOCUMENT -> "the console";
+            case CONFIGURATION -> "the configuration of " + identity[0];
+            case FILE -> id + " on " + identity[0];
+            case CONTAINER -> "the labels of " + id + " on " + identity[0];
+            case LEASE -> "a server's own announcement";
+        };
+    }
+}
