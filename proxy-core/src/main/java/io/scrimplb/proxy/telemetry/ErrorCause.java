@@ -48,6 +48,8 @@ public enum ErrorCause {
     UPSTREAM_RESET("upstream-reset"),
     UPSTREAM_TIMEOUT("upstream-timeout"),
     BAD_RESPONSE("bad-response"),
+    /** The file server could not read or store a file. */
+    FILE_UNAVAILABLE("file-unavailable"),
     RESPONSE_CUT("response-cut"),
     /** A gRPC call ended with a server error status. */
     GRPC_ERROR("grpc-error"),

@@ -40,10 +40,7 @@ class OneMachineConsoleIT {
                 Browser browser = Browser.start()) {
             String text = DIARY.formatted(machine.application(), httpsPort);
             Files.writeString(file, text);
-            browser.open(machine.url());
-            browser.click("summary");
-            browser.type("[name=token]", ConsoleCluster.TOKEN);
-            browser.keys(Keys.ENTER);
+            logIn(browser, machine);
             assertShowsWithoutClusterTerms(browser, "#applications", "diary.test");
 
             browser.open(machine.url() + "#/apps/diary");
@@ -75,6 +72,36 @@ class OneMachineConsoleIT {
             browser.awaitText("#settings", "defined on ");
             assertThat(browser.text("#settings")).doesNotContainPattern("defined on \\S+-[0-9a-f]{8}\\b");
         }
+    }
+
+    @Test
+    void aUserFindsOutWhyASiteIsClosedAndReopensIt() throws Exception {
+        Path applications = Files.createDirectory(directory.resolve("apps.d"));
+        try (ConsoleCluster machine = startMachine(applications);
+                Browser browser = Browser.start()) {
+            String open = DIARY.formatted(machine.application(), httpsPort);
+            Path old = Files.writeString(applications.resolve("diary.yaml"), open + "allow: 192.0.2.0/24\n");
+            logIn(browser, machine);
+            browser.awaitText("#applications", "diary.test");
+
+            Files.delete(old);
+            Files.writeString(applications.resolve("journal.yaml"), open);
+            browser.awaitText("#closed-routes", "an allow list (192.0.2.0/24) from " + old);
+            browser.press("Reopen…");
+            browser.awaitText("dialog[open]", "becomes public");
+            browser.press("Reopen");
+
+            Browser.until("no route is closed", () -> !browser.text("body").contains("Closed routes"));
+            browser.awaitText("#applications", "diary.test");
+            assertThat(browser.errors()).allMatch(error -> error.contains("401"));
+        }
+    }
+
+    private static void logIn(Browser browser, ConsoleCluster machine) {
+        browser.open(machine.url());
+        browser.click("summary");
+        browser.type("[name=token]", ConsoleCluster.TOKEN);
+        browser.keys(Keys.ENTER);
     }
 
     private static void assertShowsWithoutClusterTerms(Browser browser, String css, String text) {

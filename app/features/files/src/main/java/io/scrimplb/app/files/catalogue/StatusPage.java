@@ -6,19 +6,19 @@ import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.HttpHeader;
-import java.nio.ByteBuffer;
+import io.scrimplb.proxy.http.LocalReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 
-/** Sends responses whose body is just the status text. A load balancer may replace that body with an error page. */
+/** The error responses of the file server. A load balancer may replace their bodies with its error pages. */
 public final class StatusPage {
     private StatusPage() {}
 
-    public static void send(LoopCall call, int status, HttpHeader... additional) {
-        call.sendHead(head(status, additional));
-        call.write(ByteBuffer.wrap(body(status)));
+    /** Sends a failure with its cause. The load balancer of a backend may replace its page too. */
+    public static void fail(LoopCall call, LocalReply failure) {
+        call.reply(failure.withHeader("Server", ErrorPagesFilter.FILE_SERVER));
     }
 
     public static byte[] body(int status) {

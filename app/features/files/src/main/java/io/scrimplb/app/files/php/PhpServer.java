@@ -122,7 +122,7 @@ public final class PhpServer {
                 new FastCgiExchange(this, call, body, redirect).start(variables);
             } else {
                 body.close();
-                StatusPage.send(call, 431);
+                StatusPage.fail(call, LocalReply.HEAD_TOO_LARGE);
             }
         };
         if (CgiVariables.announcesBody(request)) {
@@ -171,7 +171,7 @@ public final class PhpServer {
                 call.reply(unavailable.reply());
             } else if (!UnixSockets.retry(cause, retries, call.eventLoop(), again)) {
                 unreachable(cause);
-                StatusPage.send(call, 502);
+                StatusPage.fail(call, LocalReply.CONNECT_FAILED);
             }
         };
         Consumer<ChannelFuture> await = opening -> {
@@ -204,7 +204,7 @@ public final class PhpServer {
     private void opened(LoopCall call, ChannelFuture result, Consumer<Channel> connected) {
         if (!result.isSuccess()) {
             unreachable(result.cause());
-            call.execute(() -> StatusPage.send(call, 502));
+            call.execute(() -> StatusPage.fail(call, LocalReply.CONNECT_FAILED));
         } else if (call.isClosed()) {
             var unused = result.channel().close();
         } else {

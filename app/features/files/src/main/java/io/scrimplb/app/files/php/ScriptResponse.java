@@ -160,7 +160,7 @@ final class ScriptResponse {
         Optional<String> target = head.internalRedirect();
         if (!head.isComplete()) {
             if (output == Output.FAILED) {
-                StatusPage.send(call, 502);
+                StatusPage.fail(call, LocalReply.BAD_RESPONSE);
             }
         } else if (target.isPresent()) {
             redirected = true;
@@ -171,13 +171,13 @@ final class ScriptResponse {
                 headSent = true;
             } catch (IllegalArgumentException invalid) {
                 php.log(describe(invalid));
-                StatusPage.send(call, 502);
+                StatusPage.fail(call, LocalReply.BAD_RESPONSE);
             }
         } else if (output != Output.OPEN) {
             // The script sent an empty body with X-Sendfile, expecting the server to supply the file. That is not
             // supported, so answer with an error rather than let the client download an empty file.
             php.log("X-Sendfile is not supported; make the application send X-Accel-Redirect, and set files.internal");
-            StatusPage.send(call, 502);
+            StatusPage.fail(call, LocalReply.BAD_RESPONSE);
         }
     }
 

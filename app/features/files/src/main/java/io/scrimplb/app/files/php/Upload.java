@@ -3,6 +3,8 @@ package io.scrimplb.app.files.php;
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.proxy.exchange.LoopCall;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
@@ -12,6 +14,9 @@ import java.util.function.LongConsumer;
  * the length of a chunked body, which PHP must know in advance.
  */
 final class Upload {
+    private static final LocalReply NO_SPACE =
+            new LocalReply(507, ErrorCause.FILE_UNAVAILABLE, "the upload could not be stored", 0);
+
     private final PhpServer php;
     private final LoopCall call;
     private final Spool body;
@@ -51,7 +56,7 @@ final class Upload {
             call.reply(unavailable.reply());
         } else if (failure != null) {
             php.uploadFailed(failure);
-            StatusPage.send(call, 507);
+            StatusPage.fail(call, NO_SPACE);
         } else if (body.isFull()) {
             body.spill();
         } else {

@@ -4,6 +4,7 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.core.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.FilesProblem;
+import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.php.PhpScript;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
@@ -31,6 +32,10 @@ import org.jspecify.annotations.Nullable;
 final class FileRequest {
     private static final LocalReply TOO_MANY_DOWNLOADS =
             new LocalReply(503, ErrorCause.OVERLOADED, "too many downloads are in progress", 5);
+    private static final LocalReply UNAVAILABLE =
+            new LocalReply(503, ErrorCause.FILE_UNAVAILABLE, "the files of this site are not available", 0);
+    private static final LocalReply UNREADABLE =
+            new LocalReply(500, ErrorCause.FILE_UNAVAILABLE, "the file could not be read", 0);
 
     private final Site site;
     private final LoopCall call;
@@ -94,7 +99,7 @@ final class FileRequest {
         } catch (IOException e) {
             // Answer 503 if the application's directory is unavailable. A 404 would tell caches and search engines that
             // the pages are gone. FileServer.checkPaths() reports the problem to the operator.
-            return sending(Response.of(503));
+            return () -> StatusPage.fail(call, UNAVAILABLE);
         }
         Runnable next = work.run(root, new Resolver(site.settings(), root, request.method()));
         site.diskProblem().clear();
@@ -105,9 +110,9 @@ final class FileRequest {
             throws IOException {
         boolean wantsPage = request.header("Accept").orElse("").contains("text/html");
         Resolver.Answer answer = resolver.resolve(path, wantsPage);
-        Optional<Response> aboutSubstitute = checkSubstitute(resolver.substitute(path, answer));
+        Optional<Runnable> aboutSubstitute = checkSubstitute(resolver.substitute(path, answer));
         if (aboutSubstitute.isPresent()) {
-            return sending(aboutSubstitute.get());
+            return aboutSubstitute.get();
         }
         if (answer instanceof Resolver.Script script) {
             PhpScript found = new PhpScript(root.path(), script.file().path(), script.pathInfo());
@@ -151,14 +156,16 @@ final class FileRequest {
      * @return empty if the file may be served. Otherwise, a 204 that answers the question, or a 503 that refuses an
      *     unapproved file
      */
-    private Optional<Response> checkSubstitute(String substitute) {
+    private Optional<Runnable> checkSubstitute(String substitute) {
         String checked = request.header(LocalContent.FILE_HEADER).orElse(null);
         if (LocalContent.QUERY.equals(checked)) {
             List<HttpHeader> headers = List.of(
                     new HttpHeader(LocalContent.FILE_HEADER, substitute), new HttpHeader("Cache-Control", "no-store"));
-            return Optional.of(Response.withoutBody(Response.head(204, headers, -1)));
+            return Optional.of(sending(Response.withoutBody(Response.head(204, headers, -1))));
         }
-        return LocalContent.allows(checked, substitute) ? Optional.empty() : Optional.of(Response.of(503));
+        return LocalContent.allows(checked, substitute)
+                ? Optional.empty()
+                : Optional.of(() -> StatusPage.fail(call, UNAVAILABLE));
     }
 
     private void list(DocumentRoot.Entry directory, DocumentRoot root, Resolver resolver) {
@@ -269,7 +276,7 @@ final class FileRequest {
             send(Response.of(404));
         } else {
             report(cause);
-            send(Response.of(500));
+            StatusPage.fail(call, UNREADABLE);
         }
     }
 

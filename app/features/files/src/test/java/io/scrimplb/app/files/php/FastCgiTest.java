@@ -228,7 +228,8 @@ final class FastCgiTest {
                 run.print("x".repeat(6_000) + "\r\n\r\nbody");
 
                 Reply reply = client.reply();
-                assertThat(reply.status() + " " + reply.body()).isEqualTo("502 502 Bad Gateway\n");
+                assertThat(reply.status()).isEqualTo(502);
+                assertThat(reply.headers()).containsEntry("x-scrimp-error", "bad-response");
                 assertThat(reply.headers()).doesNotContainKeys("set-cookie", "x-long");
             }
             assertThat(client.ask("GET /inside").body()).isEqualTo("b");
@@ -325,8 +326,8 @@ final class FastCgiTest {
                     Optional.empty(), false, Optional.of(new InetSocketAddress("127.0.0.1", nobody.port()))));
 
             assertThat(ask(port, "GET /config.php"))
-                    .extracting(Reply::status, Reply::body)
-                    .containsExactly(502, "502 Bad Gateway\n");
+                    .extracting(Reply::status, reply -> reply.headers().get("x-scrimp-error"))
+                    .containsExactly(502, "connect-failed");
             assertThat(site.problems())
                     .singleElement()
                     .asString()

@@ -267,6 +267,7 @@ final class FileServerTest {
                 AllowedDirs.of(List.of(site.root())),
                 SiteRules.NONE));
         assertThat(ask(port, "GET /").status()).isEqualTo(503);
+        assertThat(ask(port, "GET /").headers()).containsEntry("x-scrimp-error", "file-unavailable");
 
         site.link("current", "docs");
         assertThat(ask(port, "GET /").body()).isEqualTo("docs");
