@@ -9,12 +9,16 @@ import io.scrimplb.app.core.admin.Operator;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -108,6 +112,38 @@ class ContainerProtectionIT {
                 .run();
         assertThat(reopen.awaitExit()).as(reopen::report).isZero();
         Waiting.routed(listenPort, "a.test", "new");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {DOMAIN + " " + PASSWORD, RULE + " " + LOGIN + " traefik.http.routers.web.middlewares=login"})
+    void addGivesALabelledContainerAnotherUser(String labels) throws Exception {
+        up("shop", FIRST, labels.split(" "));
+        Site.Balancer balancer = watchingBalancer();
+        awaitStatus("/", 401);
+        String name = balancer.admin().status().at("/applications/0/name").asText();
+
+        Scrimp add = rig.scrimp(
+                        "add", name, "--password", "bob", "-c", balancer.file().toString())
+                .start();
+        add.say("open sesame");
+
+        assertThat(add.awaitExit()).as(add::report).isZero();
+        assertThat(add.stdout()).contains("note: password now lists anna, bob");
+        assertThat(status("/")).isEqualTo(401);
+        assertThat(statusAs("bob:open sesame")).contains(" 200 ");
+        assertThat(problems(balancer)).doesNotContain("password");
+    }
+
+    private String statusAs(String login) throws IOException {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), listenPort)) {
+            socket.setSoTimeout((int) PATIENCE.toMillis());
+            String encoded = Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8));
+            socket.getOutputStream()
+                    .write(("GET / HTTP/1.1\r\nHost: a.test\r\nAuthorization: Basic " + encoded + "\r\n\r\n")
+                            .getBytes(StandardCharsets.UTF_8));
+            return new String(socket.getInputStream().readNBytes(13), StandardCharsets.UTF_8);
+        }
     }
 
     @Test

@@ -315,15 +315,17 @@ public final class SharedConfigReader {
     private static SettingsDocument settings(Values values, List<Key<?>> keys, boolean faulty) {
         Mapping written = values.written(keys);
         List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
+        List<String> replaced = values.find(FilterSchema.REPLACE).orElse(List.of());
         if (!faulty) {
-            return new SettingsDocument(SettingsSchema.toLayer(values), removed, true);
+            return new SettingsDocument(SettingsSchema.toLayer(values), removed, replaced, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
         valid.entrySet().removeIf(entry -> !isValid(new Mapping(written.origin(), Map.ofEntries(entry))));
         boolean complete = SettingsSchema.names(Setting.Trait.PROTECTIVE).stream()
                 .filter(written.entries()::containsKey)
                 .allMatch(valid::containsKey);
-        return new SettingsDocument(SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, complete);
+        return new SettingsDocument(
+                SettingsSchema.toLayer(new Mapping(written.origin(), valid)), removed, replaced, complete);
     }
 
     private static boolean isValid(Mapping settings) {

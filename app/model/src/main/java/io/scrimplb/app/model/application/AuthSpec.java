@@ -42,6 +42,9 @@ public record AuthSpec(
     /** The {@code emails} entry that allows every user known to the provider. */
     public static final String EVERYBODY = "*";
 
+    /** A placeholder that is never replaced, and so rejects all requests. */
+    public static final AuthSpec NOBODY = new AuthSpec(Map.of(), "", List.of(), List.of(), Optional.empty());
+
     /**
      * The options of HTTP Basic authentication.
      *

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.config.load.ConfigurationWatch;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.feature.Feature;
@@ -311,14 +312,37 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Returns the problems of the documents that differ between the two configurations. The other documents are not
-     * checked, because changing one document cannot make another invalid.
+     * Returns the problems of the documents that differ between the two configurations, and the conflicts between
+     * passwords that they would cause.
      */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
         synchronized (candidateLock) {
-            return problemsOfChanged(current, candidate, control.status().registry());
+            RegistryStatus known = control.status().registry();
+            List<String> problems = problemsOfChanged(current, candidate, known);
+            return problems.isEmpty()
+                    ? newPasswordConflicts(
+                            read(current).config(), read(candidate).config(), known)
+                    : problems;
         }
+    }
+
+    private List<String> newPasswordConflicts(SharedConfig current, SharedConfig candidate, RegistryStatus known) {
+        ApplicationDefaults fromFile = loaded.config().loadBalancer().defaults();
+        ApplicationDefaults before = fromFile.with(current);
+        ApplicationDefaults after = fromFile.with(candidate);
+        Stream<Application> edited = candidate.staticBackends().stream()
+                .filter(application -> after.hasPasswordConflict(application)
+                        && !current.staticBackends().contains(application));
+        Stream<Application> affected = known.definitions().values().stream()
+                .map(definition -> definition.application())
+                .filter(application ->
+                        after.hasPasswordConflict(application) && !before.hasPasswordConflict(application));
+        return Stream.concat(edited, affected)
+                .map(application -> application.name() + " would check two passwords for one request, which locks out"
+                        + " the users of both; keep all users in one list. 'scrimp show " + application.name()
+                        + "' shows where a password is set already")
+                .toList();
     }
 
     /** Returns rules that validate documents in the same way as a running load balancer. */

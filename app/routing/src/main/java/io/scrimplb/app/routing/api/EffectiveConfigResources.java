@@ -119,6 +119,7 @@ public final class EffectiveConfigResources {
         return List.of(
                 new Resource("GET", PATH, Access.READ, request -> resources.loadBalancer()),
                 new Resource("GET", PATH + "/{application}", Access.READ, resources::application),
+                new Resource("GET", PATH + "/{application}/access", Access.OPERATE, resources::access),
                 new Resource("GET", DEFINITIONS, Access.READ, resources::definitions));
     }
 
@@ -198,6 +199,15 @@ public final class EffectiveConfigResources {
             endpoint(name, endpoint, decided, now.members(), values);
         }
         return json(values);
+    }
+
+    private Reply access(AdminRequest request) {
+        var definition = known.get().definitions().get(request.variable("application"));
+        if (definition == null) {
+            return Reply.text(404, "there is currently no application with this name");
+        }
+        var defaults = loaded.get().config().loadBalancer().defaults().with(shared.get());
+        return Reply.json(200, defaults.everydayAccess(definition.application()));
     }
 
     private static void maintenance(String name, SharedConfig decided, List<EffectiveValue> values) {

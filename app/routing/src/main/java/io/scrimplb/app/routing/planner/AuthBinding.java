@@ -6,6 +6,7 @@ import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.application.LoginMismatch;
+import io.scrimplb.app.model.application.PasswordConflicts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -42,7 +42,18 @@ final class AuthBinding {
     }
 
     UpstreamSpec bind(UpstreamSpec upstream) {
-        return guarded(withServices(upstream));
+        return guarded(withServices(withoutPasswordConflicts(upstream)));
+    }
+
+    private UpstreamSpec withoutPasswordConflicts(UpstreamSpec upstream) {
+        List<FilterSpec> conflicting = PasswordConflicts.among(upstream.filters(), hosts);
+        if (conflicting.isEmpty() || upstream.connection().protocol() == EndpointProtocol.RAW) {
+            return upstream;
+        }
+        findings.add(application, RegistryProblem.TWO_PASSWORDS.about(upstream.name()));
+        return upstream.withOnly(upstream.filters().stream()
+                .map(filter -> conflicting.contains(filter) ? filter.map(check -> AuthSpec.NOBODY) : filter)
+                .toList());
     }
 
     private UpstreamSpec withServices(UpstreamSpec upstream) {
@@ -143,7 +154,7 @@ final class AuthBinding {
         filters.add(0, new AuthGuardSpec(List.copyOf(headers), List.copyOf(cookies), hidesPassword, used));
         if (limited && filters.stream().anyMatch(filter -> probes(filter, cookies, hidesPassword))) {
             findings.add(application, RegistryProblem.AUTH_CONDITION_READS_SECRET.about(name));
-            filters = List.of(new AuthSpec(Map.of(), "", List.of(), List.of(), Optional.empty()));
+            filters = List.of(AuthSpec.NOBODY);
         }
         return upstream.withOnly(filters);
     }

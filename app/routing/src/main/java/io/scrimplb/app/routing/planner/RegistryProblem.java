@@ -196,6 +196,11 @@ public enum RegistryProblem implements ProblemCode {
             "The 'auth' filter needs HTTP, but this application uses another protocol. Clients"
                     + " cannot be asked to log in, so their connections are closed.",
             "Set the protocol to 'http', or exempt the application's domains with an 'unless' condition.")),
+    TWO_PASSWORDS(lockedOut(
+            "Two password checks apply to the same requests. A client can send only one password, so those requests are refused.",
+            "Keep all users in one list; 'scrimp show {name}' shows where each is set. If one was set in the console,"
+                    + " press Edit and Save there to merge them. For a path with its own users, exempt it from the"
+                    + " other check with 'unless'.")),
     AUTH_CONDITION_READS_SECRET(lockedOut(
             "A condition tests cookies or passwords that a limited backend is not allowed to"
                     + " read, so clients get 503.",

@@ -99,7 +99,8 @@ public final class DocumentSchema {
     private DocumentSchema() {}
 
     private static ObjectType application() {
-        List<Key<?>> keys = new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS));
+        List<Key<?>> keys =
+                new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS, FilterSchema.REPLACE));
         keys.addAll(SettingsSchema.OWN);
         return new ObjectType(false, keys);
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.config.settings;
 
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.PasswordConflicts;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
@@ -106,6 +107,19 @@ public final class ApplicationDefaults {
         return SettingsSchema.filters(own(application));
     }
 
+    public EverydayAccess everydayAccess(Application application) {
+        SettingsDocument override = override(application.name());
+        return EverydayAccess.of(override.withoutRemoved(application.options().settings()), override);
+    }
+
+    /** Returns whether two password checks would apply to one request for an application. */
+    public boolean hasPasswordConflict(Application application) {
+        List<String> hosts = application.domains().isEmpty() ? List.of("*") : application.domains();
+        return application.protocol().isHttp()
+                && !PasswordConflicts.among(merged(application).filters(), hosts)
+                        .isEmpty();
+    }
+
     /** Returns a stable hash of the access filters among {@link #ownFilters}, or an empty string if there are none. */
     public String ownAccessHash(Application application) {
         return own(application).accessHash();
@@ -186,7 +200,9 @@ public final class ApplicationDefaults {
     }
 
     private SettingsLayer own(Application application) {
-        return override(application.name()).withoutRemoved(application.options().settings());
+        SettingsDocument override = override(application.name());
+        return override.withoutRemoved(application.options().settings())
+                .withFilters(filter -> !override.isReplaced(filter));
     }
 
     private SettingsLayer merged(Application application) {

@@ -240,6 +240,16 @@ public final class FilterSchema {
                             "filter", new TreeMap<>(KINDS.stream().collect(Collectors.toMap(Key::name, Key::name))))),
             "Inherited filters that this document turns off.");
 
+    public static final Key<List<String>> REPLACE = Key.of(
+            "replace",
+            new ListType<>(
+                    "password, login or allow",
+                    ScalarTypes.choice(
+                            "key",
+                            new TreeMap<>(
+                                    EverydayAccess.KEYS.stream().collect(Collectors.toMap(key -> key, key -> key))))),
+            "Keys of the application's definition that this document replaces instead of adding to them.");
+
     private FilterSchema() {}
 
     /** Returns the filters defined by one entry of {@link #FILTERS}. */

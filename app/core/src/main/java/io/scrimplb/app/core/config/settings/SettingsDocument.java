@@ -2,18 +2,23 @@ package io.scrimplb.app.core.config.settings;
 
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ProblemList;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * An operator's settings for one application or for all applications.
  *
  * @param layer the settings, which conform to {@link SettingsSchema#DEFAULTS}
  * @param removedFilters the names of the inherited filters to remove
+ * @param replaced the inherited {@link EverydayAccess#KEYS} that give way to those of this document, if it has any
  * @param complete false if this version of Scrimp cannot parse one of the filters. That filter might restrict access,
  *     so the affected applications must not be served
  */
-public record SettingsDocument(SettingsLayer layer, List<String> removedFilters, boolean complete) {
-    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), true);
+public record SettingsDocument(
+        SettingsLayer layer, List<String> removedFilters, List<String> replaced, boolean complete) {
+    public static final SettingsDocument NONE = new SettingsDocument(SettingsLayer.NONE, List.of(), List.of(), true);
 
     /**
      * Returns {@code lower} overridden by this document. Most of this document's filters are appended. Its {@code
@@ -22,7 +27,31 @@ public record SettingsDocument(SettingsLayer layer, List<String> removedFilters,
     SettingsLayer over(SettingsLayer lower) {
         SettingsLayer first = layer.withFilters(
                 filter -> RespondSchema.RESPOND.matches(filter.kind()) || RespondSchema.REWRITE.matches(filter.kind()));
-        return layer.over(withoutRemoved(lower).over(first));
+        return layer.over(withReplacements(withoutRemoved(lower)).over(first));
+    }
+
+    /** A replacement takes the same position, so that a password still comes before a redirect, for example. */
+    private SettingsLayer withReplacements(SettingsLayer lower) {
+        if (replaced.isEmpty()) {
+            return lower;
+        }
+        Set<List<SettingsLayer.Filter>> placed = new HashSet<>();
+        List<List<SettingsLayer.Filter>> entries = new ArrayList<>();
+        for (SettingsLayer.Filter filter :
+                lower.entries().stream().flatMap(List::stream).toList()) {
+            if (isReplaced(filter)) {
+                layer.withFilters(own -> own.kind().equals(filter.kind())).entries().stream()
+                        .filter(placed::add)
+                        .forEach(entries::add);
+            } else {
+                entries.add(List.of(filter));
+            }
+        }
+        return new SettingsLayer(lower.values(), entries);
+    }
+
+    boolean isReplaced(SettingsLayer.Filter inherited) {
+        return !replaced.isEmpty() && replaced.contains(EverydayAccess.keyOf(inherited));
     }
 
     /** Returns {@code lower} without the filters that this document removes. */
@@ -36,7 +65,7 @@ public record SettingsDocument(SettingsLayer layer, List<String> removedFilters,
     }
 
     public boolean isEmpty() {
-        return complete && layer.isEmpty() && removedFilters.isEmpty();
+        return complete && layer.isEmpty() && removedFilters.isEmpty() && replaced.isEmpty();
     }
 
     /**

@@ -184,6 +184,24 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Values"}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/effective-config/{application}/access:
+    parameters:
+      - {$ref: "#/components/parameters/Application"}
+    get:
+      summary: The password, login and allow keys of an application, with hashes. Only for operators
+      responses:
+        "200":
+          description: The keys, without filters that have conditions and without the defaults for all applications
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [defined, in-force, replaced]
+                properties:
+                  defined: {type: object, description: The keys in the application's definition}
+                  in-force: {type: object, description: The keys after the document applications/NAME is applied}
+                  replaced: {type: array, items: {type: string}, description: The keys that the document replaces}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/definitions:
     get:
       summary: Where each application is defined

@@ -89,7 +89,7 @@ public final class AuthFilters implements AutoCloseable {
     }
 
     private FilterSpec bound(FilterSpec value, Map<FilterSpec, FilterSpec> next) {
-        return value instanceof AuthSpec || value instanceof AuthGuardSpec
+        return (value instanceof AuthSpec && !value.equals(AuthSpec.NOBODY)) || value instanceof AuthGuardSpec
                 ? next.computeIfAbsent(
                         value, same -> Objects.requireNonNullElseGet(filters.get(value), () -> create(value)))
                 : value;

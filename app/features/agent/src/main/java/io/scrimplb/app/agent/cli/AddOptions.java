@@ -11,6 +11,7 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.PasswordPrompt;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.settings.EverydayAccess;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.io.IOException;
@@ -86,6 +87,13 @@ final class AddOptions {
                 .build();
         spec.addOption(option);
         return () -> CommandSpecs.<List<String>>value(option).orElse(List.of());
+    }
+
+    boolean changesAccess() {
+        return !users.get().isEmpty()
+                || !networks.get().isEmpty()
+                || login.get().isPresent()
+                || unset.get().stream().anyMatch(EverydayAccess.KEYS::contains);
     }
 
     boolean redirects() {

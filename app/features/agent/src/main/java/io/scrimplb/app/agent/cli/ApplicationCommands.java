@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.cli;
 
 import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.api.LocalApplicationResources;
 import io.scrimplb.app.agent.api.LocalApplicationResources.AddRequest;
 import io.scrimplb.app.agent.api.LocalApplicationResources.Added;
@@ -18,10 +19,12 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
+import io.scrimplb.app.core.config.settings.EverydayAccess;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.routing.api.EffectiveConfigResources;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
@@ -29,7 +32,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
@@ -75,6 +81,11 @@ public record ApplicationCommands(CommandContext context) {
             String name = ApplicationVersion.nameIn(flag.name());
             AdminClient process = search(flags).one().orElseThrow();
             String refused = name + " was not added: ";
+            if (flag.text().matches("[^=,]*=?")
+                    && options.changesAccess()
+                    && changeSharedAccess(process, flag, options)) {
+                return ExitCode.OK;
+            }
             Optional<Definition> present = definition(process, name, refused);
             if (present.isEmpty() && flag.target().isEmpty() && !options.redirects()) {
                 throw new CommandFailure(
@@ -94,6 +105,45 @@ public record ApplicationCommands(CommandContext context) {
             printNotes(options.resultingLists(keys));
             return ExitCode.OK;
         });
+    }
+
+    /**
+     * Changes who may use an application in the shared configuration, as the console does. Returns false if the
+     * application's own file is the place for that, or if the process is a backend.
+     */
+    private boolean changeSharedAccess(AdminClient process, ApplicationFlag flag, AddOptions options)
+            throws IOException {
+        String name = ApplicationVersion.nameIn(flag.name());
+        String encoded = ProcessApi.encoded(name);
+        ProcessApi api = new ProcessApi(process);
+        EverydayAccess access = api.find(EffectiveConfigResources.PATH + "/" + encoded + "/access")
+                .map(json -> ProcessApi.bind(json, EverydayAccess.class))
+                .orElse(null);
+        int status = send(process, "GET", path(name), "").status();
+        if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
+            return false;
+        }
+        KeyChanges keys = options.apply(flag, access.inForce());
+        ObjectNode patch = keys.changes();
+        Set<String> replaced = new TreeSet<>(access.replaced());
+        for (String key : patch.propertyStream().map(Map.Entry::getKey).toList()) {
+            if (!EverydayAccess.KEYS.contains(key)) {
+                throw new CommandFailure(name + " was not changed: change " + key + " with a command of its own");
+            }
+            if (access.defined().has(key)) {
+                replaced.add(key);
+            }
+        }
+        if (!replaced.isEmpty()) {
+            replaced.forEach(patch.putArray("replace")::add);
+        }
+        api.patch("/api/v1/config/applications/" + encoded, patch);
+        context.out().println(name + " is changed in the shared configuration");
+        printNotes(options.resultingLists(keys));
+        printNotes(replaced.stream()
+                .map(key -> key + " in the labels or the file of " + name + " no longer applies")
+                .toList());
+        return true;
     }
 
     public CommandSpec edit() {

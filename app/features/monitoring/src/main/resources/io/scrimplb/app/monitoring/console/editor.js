@@ -6,6 +6,7 @@ import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { applicationOf, Problems, Routes } from './overview.js';
 import {
+  accessOverride,
   acmeStep,
   BLANK,
   documentFields,
@@ -68,21 +69,26 @@ async function load(name, { session }) {
   }
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
-  const [application, document, file] = await Promise.all([
+  const [application, document, file, access] = await Promise.all([
     read(applicationPath(name)),
     readDocument(`applications/${name}`),
     session.owner && readFile(name),
+    find(`effective-config/${encodeURIComponent(name)}/access`),
   ]);
   const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol };
   // Settings that the shared configuration already has for it are changed there.
-  const inFile = Boolean(file?.keys) && !Object.keys(settingsOf(BLANK, {})).some(key => document.content?.[key]);
+  const isShared = [...Object.keys(settingsOf(BLANK, {})), 'replace'].some(key => document.content?.[key]);
+  const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
+  const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
+  const keys = inFile ? file.keys : { ...document.content, ...access?.['in-force'] };
   return {
     machines,
     application,
     document,
     file,
     inFile,
-    values: { ...BLANK, name, ...settingFields(inFile ? file.keys : document.content), ...route },
+    access: inFile ? null : access,
+    values: { ...BLANK, name, ...settingFields(keys), ...route },
   };
 }
 
@@ -174,7 +180,13 @@ async function plan(values, start, wantsHttps, hashes) {
   const { content: before = {}, revision } = start.document ?? (await readDocument(`${kind}/${name}`));
   const hashOf = password => hashes.get(password);
   const inFile = isFile(values) && (start.inFile ?? true);
-  const body = { ...before, ...(isDocument(values) && routeOf(values)), ...settingsOf(values, before, hashOf) };
+  const settings = settingsOf(values, { ...before, ...start.access?.['in-force'] }, hashOf);
+  const body = {
+    ...before,
+    ...(isDocument(values) && routeOf(values)),
+    ...settings,
+    ...(start.access && accessOverride(settings, before, start.access)),
+  };
   return [
     !inFile &&
       JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
@@ -274,11 +286,15 @@ function Rows({ name, value: rows, onChange, blank, least = 0, fields }) {
     <button type="button" class="link" onClick=${() => onChange([...rows, blank])}>Add a ${name}</button>`;
 }
 
-/** @param inherited kinds of protection that are in force and that this form does not set */
-function Access({ values, field, inherited }) {
+/**
+ * @param inherited kinds of protection that are in force and that this form does not set
+ * @param defined the keys that the application's own definition sets, if the form does not write to that definition
+ */
+function Access({ values, field, inherited, defined }) {
   return html`
     <fieldset><legend>Who may use it?</legend>
       ${inherited.length > 0 && html`<p class="dim">It also remains protected by other settings: ${list(inherited)}.</p>`}
+      ${defined.length > 0 && html`<p class="dim">Its labels or its file set ${list(defined)}. What you change here replaces that setting, and later changes to it there have no effect.</p>`}
       ${
         speaksHttp(values) &&
         html`
@@ -390,7 +406,9 @@ function Form({ start, onCommand }) {
   const own = {
     password: start.values.login === 'password',
     login: start.values.login === 'service',
-    allow: start.values.allow,
+    // A client has to be on both lists, and the form shows only one.
+    allow:
+      start.values.allow && !(before.allow && start.access?.defined.allow && !start.access.replaced.includes('allow')),
   };
   const file = yaml({
     name: name || undefined,
@@ -421,7 +439,7 @@ function Form({ start, onCommand }) {
             ${values.https && html`<${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`}
           </fieldset>`
         }
-        <${Access} values=${values} field=${field} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
+        <${Access} values=${values} field=${field} defined=${Object.keys(start.access?.defined ?? {})} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
         ${speaksHttp(values) && html`<${Headers} field=${field} />`}
         ${hasChecks(values) && html`<${Health} values=${values} field=${field} />`}
       </div>

@@ -150,6 +150,33 @@ export function settingsOf(values, before, hashOf) {
   };
 }
 
+const ACCESS_KEYS = ['password', 'login', 'allow'];
+
+/**
+ * The access keys for the document applications/NAME. A changed key replaces that of the application's definition.
+ *
+ * @param wanted the settings that the fields describe
+ * @param access the keys as defined, and as in force
+ */
+export function accessOverride(wanted, before, access) {
+  const isSame = (key, keys) =>
+    JSON.stringify(wanted[key]) === JSON.stringify(settingsOf({ ...BLANK, ...settingFields(keys) }, keys)[key]);
+  const replaced = new Set(access.replaced);
+  const keys = {};
+  for (const key of ACCESS_KEYS) {
+    const hasTwoLists = key === 'password' && before.password && access.defined.password && !replaced.has(key);
+    if (isSame(key, access['in-force']) && !hasTwoLists) {
+      keys[key] = before[key];
+    } else if (isSame(key, access.defined)) {
+      keys[key] = undefined;
+      replaced.delete(key);
+    } else if (access.defined[key]) {
+      replaced.add(key);
+    }
+  }
+  return { ...keys, replace: orNothing([...replaced]) };
+}
+
 /** The keys that say where an application runs and where clients reach it, as a file has them. */
 export function routeOf(values) {
   if (values.place === 'elsewhere') return {};
