@@ -65,7 +65,7 @@ class OperatorIT {
                                 "{'listen-port':%d,'domains':['old.test'],'balance':'round-robin','addresses':['127.0.0.1:%d','127.0.0.1:%d']}"
                                         .formatted(listen, a.port(), b.port()))
                         .body())
-                .contains("saved on 1 of 1");
+                .contains("\"saved\"");
         Waiting.routed(listen, "old.test", "a");
         assertThat(answers()).containsExactly("a", "b");
 

@@ -399,7 +399,7 @@ class ProblemsIT {
         fault(
                 "a container has stopped",
                 "stopping is down",
-                "The container stopping of stopping is not running",
+                "The container stopping (application stopping) is not running",
                 () -> engine.state("stopping", "exited", "die"),
                 () -> engine.start("stopping"));
     }

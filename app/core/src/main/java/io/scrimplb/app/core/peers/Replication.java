@@ -37,6 +37,9 @@ public record Replication(
 
     /** Returns a summary such as {@code provisional: saved on 1 of 2: lb-b is away}. */
     public String message() {
+        if (on.size() == 1 && missing.isEmpty() && !isProvisional) {
+            return "saved";
+        }
         String reasons = missing.entrySet().stream()
                 .map(entry -> entry.getKey() + " " + entry.getValue())
                 .sorted()

@@ -141,7 +141,7 @@ final class ConfigResourcesTest {
     void aDocumentIsReadAsItWasWrittenAndTheAnswerNamesWhoHasItAndTheEffect() throws IOException {
         JsonNode answer = json(send("PUT", "", "{\"weight\": 1}", "comment=too slow"));
 
-        assertThat(answer.path("message").asText()).isEqualTo("saved on 1 of 1");
+        assertThat(answer.path("message").asText()).isEqualTo("saved");
         assertThat(answer.path("author").asText()).isEqualTo("anna");
         assertThat(answer.path("comment").asText()).isEqualTo("too slow");
         Reply read = send("GET", "", "");

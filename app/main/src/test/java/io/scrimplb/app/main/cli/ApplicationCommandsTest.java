@@ -239,7 +239,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("add", "site=" + wiki + ",b.test")).startsWith("1 ").contains("lb.yaml:8");
         assertThat(scrimp("add", "other=" + wiki + ",a.test"))
                 .startsWith("1 ")
-                .contains("a.test/, but application site takes precedence");
+                .contains("set up for a.test:", "/, but application site takes precedence");
         assertThat(scrimp("add", "other=" + wiki + ",b.test@8"))
                 .startsWith("1 ")
                 .contains("allowed-listen-ports");

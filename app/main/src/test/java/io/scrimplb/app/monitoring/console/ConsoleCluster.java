@@ -96,7 +96,7 @@ final class ConsoleCluster implements AutoCloseable {
         content.putArray("domains").add(application + ".test");
         addresses.forEach(content.putArray("addresses")::add);
         assertThat(send("PUT", "config/static-backends/" + application, content.toString()))
-                .contains("\"message\":\"saved on 1 of 1\"");
+                .contains("\"message\":\"saved\"");
         return addresses;
     }
 

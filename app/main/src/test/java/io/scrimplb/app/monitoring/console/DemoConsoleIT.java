@@ -26,7 +26,7 @@ class DemoConsoleIT {
             browser.awaitText("#login", "scrimp console");
 
             browser.open(link.group(1));
-            browser.awaitText("footer", "You are console (operator)");
+            browser.awaitText("footer", "Logged in. You can make changes.");
 
             browser.open(link.group(2) + "#/apps/jobs");
             browser.awaitText("#endpoints", "8-cores-2-GB");

@@ -53,6 +53,9 @@ class LabelledContainerConsoleIT {
                 browser.awaitText("#settings", "bob");
                 browser.picture("labelled-container-saved");
 
+                assertThat(browser.text("#settings"))
+                        .contains("set in the console")
+                        .doesNotContain("applications/");
                 assertThat(status(machine, "anna:secret")).isEqualTo(200);
                 assertThat(status(machine, "bob:open sesame")).isEqualTo(200);
                 assertThat(status(machine, "bob:secret")).isEqualTo(401);

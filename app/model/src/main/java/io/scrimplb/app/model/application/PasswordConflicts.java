@@ -26,7 +26,8 @@ public final class PasswordConflicts {
             FilterSpec later = checks.get(i);
             for (FilterSpec earlier : checks.subList(0, i)) {
                 if (!narrows(earlier, later)
-                        && !AuthSpec.hostsOf(later, AuthSpec.hostsOf(earlier, hosts)).isEmpty()
+                        && !AuthSpec.hostsOf(later, AuthSpec.hostsOf(earlier, hosts))
+                                .isEmpty()
                         && overlap(when(earlier), when(later))
                         && !exempts(earlier, when(later))
                         && !exempts(later, when(earlier))) {

@@ -65,6 +65,17 @@ public record Route(Kind kind, int port, String host, String path) {
         };
     }
 
+    /** Formats the route for a sentence, such as {@code shop.example.com/cart} or {@code TCP port 5432}. */
+    public String describe() {
+        String authority = port == 80 || port == 443 || port == UNKNOWN_PORT ? host : host + ":" + port;
+        return switch (kind) {
+            case HTTP -> authority + path;
+            case TCP -> "TCP port " + port;
+            case UDP -> "UDP port " + port;
+            case PASSTHROUGH -> "TLS passthrough to " + authority;
+        };
+    }
+
     /**
      * Formats the route for messages and status output, such as {@code :443 shop.example.com/cart} or {@code :5432
      * tcp}.

@@ -305,7 +305,12 @@ public enum RegistryProblem implements ProblemCode {
      */
     record Obstacle(RegistryProblem code, List<Argument> details) {
         Problem toProblem(List<Route> routes) {
-            return code.of(Stream.concat(Stream.of(arg("routes", Findings.listed(routes))), details.stream())
+            return code.of(Stream.concat(
+                            Stream.of(arg(
+                                    "routes",
+                                    Findings.listed(
+                                            routes.stream().map(Route::describe).toList()))),
+                            details.stream())
                     .toArray(Argument[]::new));
         }
     }
@@ -326,7 +331,7 @@ public enum RegistryProblem implements ProblemCode {
     }
 
     private static Definition lostClaim(String reason, String hint) {
-        return notRouted("The application claims {routes}, but " + reason, hint);
+        return notRouted("The application is set up for {routes}, but " + reason, hint);
     }
 
     private static Definition leftOut(String message, String hint) {

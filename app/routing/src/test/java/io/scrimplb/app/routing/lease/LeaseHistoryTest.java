@@ -197,7 +197,7 @@ class LeaseHistoryTest {
         var renewal = balancer.announce(BLOG, LENGTH);
         pass(Duration.ofSeconds(1));
 
-        assertThat(renewal.getNow(null).message()).isEqualTo("saved on 1 of 1");
+        assertThat(renewal.getNow(null).message()).isEqualTo("saved");
         assertThat(file(balancer)).hasContent(saved);
         assertThat(balancer.table
                         .find(BLOG.id())

@@ -20,10 +20,12 @@ class TwoPasswordsTest {
     void aCheckThatForwardsThePasswordMayBeFollowedByOneForItsOwnUsers(String user, boolean conflict) {
         String first = check("anna", null).replace("\"users", "\"forward-password\": true, \"users");
         List<String> checks = List.of(first, check(user, "'when': {'paths': '/admin'}"));
-        TestCluster cluster = new TestCluster().backend("web", file("site", "a.test/", "{\"filters\": " + checks + "}", 1));
+        TestCluster cluster =
+                new TestCluster().backend("web", file("site", "a.test/", "{\"filters\": " + checks + "}", 1));
 
         assertThat(cluster.registry.spec().upstreams()).hasSize(1);
-        assertThat(cluster.problems().toString().contains("Two password checks")).isEqualTo(conflict);
+        assertThat(cluster.problems().toString().contains("Two password checks"))
+                .isEqualTo(conflict);
     }
 
     @ParameterizedTest

@@ -107,9 +107,10 @@ class RegistryRoutingTest {
         cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
-                .containsExactly("application blog: The application claims :8080 a.example.com/, but application legacy"
-                        + " takes precedence there. Hint: Give one of the two applications another domain,"
-                        + " path or port.");
+                .containsExactly(
+                        "application blog: The application is set up for a.example.com:8080/, but application legacy"
+                                + " takes precedence there. Hint: Give one of the two applications another domain,"
+                                + " path or port.");
     }
 
     @Test
@@ -169,9 +170,10 @@ class RegistryRoutingTest {
                 .backend("web2", http("two", "a.example.com", "b.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
         assertThat(cluster.problems())
-                .containsExactly("application two: The application claims :8080 a.example.com/, but application one"
-                        + " takes precedence there. Hint: Give one of the two applications another domain,"
-                        + " path or port.");
+                .containsExactly(
+                        "application two: The application is set up for a.example.com:8080/, but application one"
+                                + " takes precedence there. Hint: Give one of the two applications another domain,"
+                                + " path or port.");
 
         cluster.die("web1");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / two", "8080 b.example.com / two");
@@ -206,8 +208,8 @@ class RegistryRoutingTest {
         assertThat(cluster.listeners()).containsExactly("8080 Http", "8081 Http", "8082 Tcp");
         assertThat(cluster.problems())
                 .containsExactlyInAnyOrder(
-                        "application db: The application claims :8081 tcp, but port 8081 is used by application site for HTTP. Hint: Use another listen-port.",
-                        "application cache2: The application claims :8082 tcp, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.");
+                        "application db: The application is set up for TCP port 8081, but port 8081 is used by application site for HTTP. Hint: Use another listen-port.",
+                        "application cache2: The application is set up for TCP port 8082, but port 8082 is used by application cache for TCP. Hint: Use another listen-port.");
 
         cluster.announce("web");
         assertThat(cluster.listeners()).contains("8081 Tcp");

@@ -276,7 +276,7 @@ class RegistryTlsTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "application secret: The application claims :443 a.test tls",
+                        "application secret: The application is set up for TLS passthrough to a.test",
                         "application blog already uses that host for HTTP");
 
         cluster.die("web1");
@@ -292,7 +292,7 @@ class RegistryTlsTest {
                 .singleElement()
                 .asString()
                 .contains(
-                        "application wiki: The application claims :443 a.test/",
+                        "application wiki: The application is set up for a.test/",
                         "application secret uses that host for TLS passthrough");
     }
 

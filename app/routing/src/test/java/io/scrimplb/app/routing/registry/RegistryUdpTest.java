@@ -95,7 +95,7 @@ final class RegistryUdpTest {
         assertThat(problems())
                 .singleElement()
                 .asString()
-                .contains("late", "claims :8500 udp, but port 8500/udp is used by application game");
+                .contains("late", "is set up for UDP port 8500, but port 8500/udp is used by application game");
         assertThat(adding("c", udp("third", 8500)).notes())
                 .singleElement()
                 .asString()

@@ -37,7 +37,7 @@ record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges 
                 .filter(Application::hasContainerAddress)
                 .collect(Collectors.groupingBy(
                         Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
-        List<Running> running = watcher.map(ContainerWatcher::containers).orElse(List.of()).stream()
+        List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
                 .filter(container -> container.state() != Container.State.STOPPED)
                 .sorted(Comparator.comparing(Container::name))
                 .map(container -> new Running(

@@ -93,48 +93,48 @@ public enum AgentProblem implements ProblemCode {
     CONTAINER_STOPPED(error(
                     "docker",
                     "A container on {machine} is not running",
-                    "The container {container} of {application} is not running on {machine}.",
+                    "The container {container} (application {application}) is not running on {machine}.",
                     "Start the container. If it exited unexpectedly, check its log.")
             .withCondition(Problem.DOWN)),
     CONTAINER_MISSING(error(
                     "docker",
                     "A container on {machine} does not exist",
-                    "The container {container} of {application} does not exist on {machine}.",
+                    "The container {container} (application {application}) does not exist on {machine}.",
                     "Create the container, or correct its name in the application.")
             .withCondition(Problem.DOWN)),
     CONTAINERS_NOT_WATCHED(error(
             "docker",
             "A container on {machine} is not served",
-            "The container {container} of {application} cannot be found, because Docker support is off.",
+            "The container {container} (application {application}) cannot be found, because Docker support is off.",
             "On a load balancer, " + Installation.CURRENT.flagAdvice("--docker")
                     + ". On a backend, start 'scrimp backend' again with --docker.")),
     CONTAINER_UNHEALTHY(warning(
             "docker",
             "A container on {machine} is not healthy",
-            "The container {container} of {application} fails its health check. It gets requests only"
+            "The container {container} (application {application}) fails its health check. It gets requests only"
                     + " while no healthy endpoint answers.",
             "Check the container's log.")),
     CONTAINER_STILL_STARTING(warning(
             "docker",
             "A container on {machine} is not healthy",
-            "The container {container} of {application} has not passed its health check yet. It gets requests only"
+            "The container {container} (application {application}) has not passed its health check yet. It gets requests only"
                     + " while no healthy endpoint answers.",
             "Check the container's log.")),
     CONTAINER_UNREACHABLE(error(
             "docker",
             "A container on {machine} is not served",
-            "Scrimp LB has no network route to the container {container} of {application}.",
+            "Scrimp LB has no network route to the container {container} (application {application}).",
             "Publish its port (-p 127.0.0.1::{port}), or run Scrimp LB in a container on the same network.")),
     CONTAINER_IN_OTHER_NETWORK(error(
             "docker",
             "A container on {machine} is not served",
-            "The container {container} of {application} has no network in common with Scrimp LB.",
+            "The container {container} (application {application}) has no network in common with Scrimp LB.",
             "Add {network} to the 'networks' of its service. If that is in another Compose file, also declare"
                     + " {network} there with 'external: true'.")),
     CONTAINER_PORT_CLOSED(error(
             "docker",
             "A container on {machine} is not served",
-            "The container {container} of {application} is not listening on {addresses}.",
+            "The container {container} (application {application}) is not listening on {addresses}.",
             "If the container has finished starting, make the application listen on 0.0.0.0:{port}, or"
                     + " correct its 'port' or the label scrimp.port.")),
     CONTAINER_LABEL_INVALID(error(

@@ -154,10 +154,19 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
     Optional<Container.Network> ownNetwork(Collection<Container> all) {
         return all.stream()
                 .flatMap(container -> container.networking().networks().stream())
-                .filter(network -> !network.address().isLoopbackAddress() && interfaces.containsKey(network.address()))
+                .filter(this::isOwn)
                 .max(Comparator.comparing(
                                 (Container.Network network) -> network.gateway().isPresent())
                         .thenComparing(Container.Network::name));
+    }
+
+    /** Returns whether this process runs in the given container. */
+    boolean isOwn(Container container) {
+        return container.networking().networks().stream().anyMatch(this::isOwn);
+    }
+
+    private boolean isOwn(Container.Network network) {
+        return !network.address().isLoopbackAddress() && interfaces.containsKey(network.address());
     }
 
     /**

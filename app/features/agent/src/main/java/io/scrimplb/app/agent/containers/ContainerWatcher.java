@@ -204,6 +204,14 @@ public final class ContainerWatcher implements AutoCloseable {
                 .orElse(application);
     }
 
+    /** Returns the containers of the engine, except the one in which this process runs. */
+    public List<Container> otherContainers() {
+        ContainerNetworks networks = networks();
+        return containers.stream()
+                .filter(container -> !networks.isOwn(container))
+                .toList();
+    }
+
     /** Returns all containers of the engine, with or without labels. */
     public List<Container> containers() {
         return containers;

@@ -60,6 +60,16 @@ final class ContainerNetworksTest {
     }
 
     @Test
+    void ourOwnContainerIsTheOneWithOurAddress() {
+        var address = IpLiteral.parse("172.18.0.2").orElseThrow();
+        var networks = new ContainerNetworks(Map.of(address, new AddressRange(address, 16)), false, true);
+
+        assertThat(networks.isOwn(Container.of(web, Set.of()))).isTrue();
+        assertThat(networks.isOwn(Container.of(container("db", "172.18.0.3", 80), Set.of())))
+                .isFalse();
+    }
+
+    @Test
     void theHostTriesEachOfItsNetworksAndThenThePublishedPort() {
         web.withObject("/NetworkSettings/Networks/front").put("IPAddress", "172.19.0.2");
         web.withObject("/NetworkSettings/Networks/overlay").put("IPAddress", "10.0.1.2");

@@ -130,7 +130,7 @@ final class ContainerWatcherTest {
 
         engine.destroy("wiki");
         engine.run(container("wiki2", "127.0.0.1", port));
-        awaitProblem("The container wiki of wiki does not exist");
+        awaitProblem("The container wiki (application wiki) does not exist");
         settle("second");
         assertThat(watcher.locate(wiki).hasPort()).isFalse();
 
@@ -191,7 +191,7 @@ final class ContainerWatcherTest {
         awaitAnnounced("blog-web/web-1");
 
         engine.health("web-1", "unhealthy");
-        awaitProblem("container web-1 of blog-web fails its health check");
+        awaitProblem("container web-1 (application blog-web) fails its health check");
         awaitAnnounced("blog-web/web-1");
     }
 
@@ -261,7 +261,8 @@ final class ContainerWatcherTest {
 
         awaitAnnounced("hidden?", "web/web");
         assertThat(applications.get(1).host()).isEqualTo("127.0.0.1");
-        awaitProblem("Scrimp LB has no network route to the container hidden of hidden. Hint: Publish its port");
+        awaitProblem(
+                "Scrimp LB has no network route to the container hidden (application hidden). Hint: Publish its port");
 
         engine.state("web", "stopping", "");
         awaitAnnounced("hidden?", "web?");

@@ -15,6 +15,7 @@ import io.scrimplb.app.monitoring.report.Overview;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -91,6 +92,7 @@ public final class FleetResources {
 
     /**
      * Returns the matching entries of a list up to the requested limit, along with the total {@code count} of matches.
+     * Entries with a problem come first.
      */
     private JsonNode some(FleetPart part, AdminRequest request, Predicate<JsonNode> wanted)
             throws RequestRefusedException {
@@ -99,7 +101,12 @@ public final class FleetResources {
         ObjectNode answer = all.objectNode().setAll(all);
         ArrayNode list = answer.putArray(part.label());
         int count = 0;
-        for (JsonNode entry : all.path(part.label())) {
+        List<JsonNode> failingFirst = all.path(part.label())
+                .valueStream()
+                .sorted(Comparator.comparing(
+                        entry -> entry.path("problem").asText("").isEmpty()))
+                .toList();
+        for (JsonNode entry : failingFirst) {
             if (wanted.test(entry) && count++ < limit) {
                 list.add(entry);
             }

@@ -102,7 +102,14 @@ final class ApplicationDetails {
             endpoints().forEach(out::println);
         }
         section(out, "VERSIONS", StatusSummary.versions(application));
-        section(out, "PROBLEMS", view.problems().stream().map(Problem::sentence).toList());
+        // At a load balancer, the first line has the first problem.
+        section(
+                out,
+                view.isBackend() ? "PROBLEMS" : "OTHER PROBLEMS",
+                view.problems().stream()
+                        .skip(view.isBackend() ? 0 : 1)
+                        .map(Problem::sentence)
+                        .toList());
 
         section(
                 out,

@@ -123,11 +123,13 @@ public record StatusCommand(CommandContext context) {
             first(versions).forEach(out::println);
             more(versions, out);
         }
-        if (!fleet.problems().isEmpty()) {
+        // The first line has the first problem.
+        if (fleet.problems().size() > 1) {
             out.println();
-            out.println("PROBLEMS");
+            out.println("OTHER PROBLEMS");
             fleet.problems().stream()
                     .limit(MAX_PROBLEMS)
+                    .skip(1)
                     .forEach(problem ->
                             out.println("- " + (problem.isError() ? "error: " : "warning: ") + problem.sentence()));
             if (fleet.problems().size() > MAX_PROBLEMS) {
@@ -186,7 +188,11 @@ public record StatusCommand(CommandContext context) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
                 .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
-        return table.lines();
+        List<String> lines = table.lines();
+        if (applications.size() > MAX_ROWS) {
+            lines.add(omitted(applications.size() - MAX_ROWS));
+        }
+        return lines;
     }
 
     private static String places(ApplicationEntry application) {

@@ -187,6 +187,13 @@ function settingName(key, endpoints) {
   return address ? `${setting} of ${endpoints.find(endpoint => endpoint.address === address)?.label || address}` : key;
 }
 
+/** Replaces the name of a shared document, such as applications/blog, which only the API uses. */
+const inWords = origin =>
+  origin
+    .replace(/^document static-backends\/.*/, 'the console')
+    .replace(/^(applications|static-backends|members)\/[^/]*$/, 'set in the console')
+    .replace(/^defaults\/applications$/, 'set for all applications');
+
 /** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
 function Settings({ application }) {
   const { site } = useContext(Shared);
@@ -201,7 +208,7 @@ function Settings({ application }) {
     ) ?? [];
   const isDefinition = origin => places.length === 1 && [origin, `document ${origin}`].includes(places[0].place);
   const columns = [
-    ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && row.origin)],
+    ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && inWords(row.origin))],
     ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
   ];
   const table = shown => html`
@@ -209,7 +216,7 @@ function Settings({ application }) {
       none="All settings have their defaults." />`;
   return html`
     <${Card} id="settings" title="Settings">
-      ${places.length > 0 && html`<p>Defined in ${list(places.map(one => one.place))}.</p>`}
+      ${places.length > 0 && html`<p>Defined in ${list(places.map(one => inWords(one.place)))}.</p>`}
       ${
         site.https !== 'off' &&
         isHttp(application) &&
@@ -282,6 +289,7 @@ export function ApplicationPage({
     ${!application.redirect && html`<${Endpoints} application=${application} />`}
     <div class="columns">
       <div>
+        <${Settings} application=${application} />
         <${TrafficCard} application=${name} unit=${unitOf(application)} />
         ${
           listsRequests &&
@@ -292,6 +300,6 @@ export function ApplicationPage({
         }
         ${!listsRequests && usage}
       </div>
-      <div><${Settings} application=${application} />${listsRequests && usage}<${RecentEvents} application=${name} /></div>
+      <div>${listsRequests && usage}<${RecentEvents} application=${name} /></div>
     </div>`;
 }

@@ -442,17 +442,15 @@ function Form({ start, onCommand }) {
         <${Access} values=${values} field=${field} defined=${Object.keys(start.access?.defined ?? {})} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
         ${speaksHttp(values) && html`<${Headers} field=${field} />`}
         ${hasChecks(values) && html`<${Health} values=${values} field=${field} />`}
+        ${lack && html`<p class="dim">${lack}</p>`}
+        <${Failure} error=${failure} />
+        <div class="buttons">
+          <button class="main" disabled=${!ready}>${busy ? 'Saving…' : remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
+          <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
+          ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`}
+        </div>
       </div>
       <div class="aside">
-        <${Card} title="Save">
-          ${lack && html`<p class="dim">${lack}</p>`}
-          <${Failure} error=${failure} />
-          <div class="buttons">
-            <button class="main" disabled=${!ready}>${busy ? 'Saving…' : remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
-            <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
-            ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values, session)}>Remove…</button>`}
-          </div>
-        <//>
         <${Card} title="Equivalent YAML">
           <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : isFile(values) && start.file ? `Your changes go to ${start.file['defined-in']}, which keeps its comments.` : 'For a file in apps.d on its machine.'}</p>
           <${Copyable} id="yaml" label="the YAML" text=${file || '# Fill in the form.'} />
@@ -480,7 +478,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
         <${Invitation} ...${invitation} flags=" --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
           : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />
-        <p class="dim">With Compose, write <code>docker compose exec lb</code> for <code>sudo</code>.</p>`
+        <p class="dim">With Compose, write <code>docker compose exec backend</code> for <code>sudo</code>.</p>`
       }
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} has appeared`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}

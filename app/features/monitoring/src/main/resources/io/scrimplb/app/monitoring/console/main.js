@@ -128,7 +128,7 @@ function Console({ session, route, onLogOut }) {
       }
     </main>
     <footer>
-      <span>${site && !lost && `Live from ${site.self}. `}You are ${session.name} (${session.role}).</span>
+      <span>${site && !lost && `Live from ${site.self}. `}Logged in${session.name === 'console' ? '' : ` as ${session.name}`}. You can ${session.role === 'viewer' ? 'only look' : 'make changes'}.</span>
       <${ThemeButton} />
       <button type="button" class="link" onClick=${onLogOut}>Log out</button>
     </footer>
