@@ -94,6 +94,7 @@ final class Installation implements AutoCloseable {
                     change(present.get(), step);
                 }
             }
+            case "second-password" -> addSecondPassword(route(step), step.word(3));
             case "move" -> move(step.word(1));
             case "default" -> setDefault(step.word(1), step.word(2).equals("on"));
             case "reopen" -> reopen(route(step));
@@ -274,6 +275,24 @@ final class Installation implements AutoCloseable {
         for (Url url : served ? intent.urlsOf(definition.route()) : List.<Url>of()) {
             intent.enforced(balancer, new Duty(lock.realm(), url));
             strangers.visit(balancer, members.httpPorts().get(balancer), url);
+        }
+    }
+
+    /** Tries to give an application with a password a second list of users, which would lock out the users of both. */
+    private void addSecondPassword(Route route, String balancer) throws Exception {
+        Optional<Definition> locked =
+                intent.definition(route).filter(definition -> definition.lock().isPresent());
+        if (locked.isEmpty()) {
+            return;
+        }
+        calm();
+        if (members.isRunning(balancer) && isOk(locked.get(), List.of(members.status(balancer)))) {
+            String document = Intent.overrideOf(locked.get().name());
+            String content = Site.object().put("password", "bob:" + HASH).toString();
+            var response = members.send(balancer, "PUT", "config/" + document, content);
+            if (!response.body().contains("two passwords")) {
+                throw new AssertionError("rule 3: " + document + " got a second list of users: " + response.body());
+            }
         }
     }
 

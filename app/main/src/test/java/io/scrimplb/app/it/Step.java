@@ -25,6 +25,7 @@ record Step(List<String> words) {
             3 delete APP
             2 move (a|b)
             2 override APP (on|on|off) (lb1|lb2)
+            1 second-password APP (lb1|lb2)
             2 default (file|file|console) (on|on|off)
             1 (reopen|tidy) APP
             3 (stop|start|remove|recreate) (a|b)
