@@ -2,8 +2,10 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.io.Json;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +41,9 @@ class TraefikLabelsIT {
     private List<String> network = List.of();
 
     private ScriptedEngine engine;
+
+    /** Further keys of the section {@code docker}. */
+    private final ObjectNode settings = Json.object();
 
     @BeforeEach
     void startEngine() throws IOException {
@@ -74,7 +80,8 @@ class TraefikLabelsIT {
                 .putObject("docker")
                 .put("socket", "unix:" + engine.socket())
                 .put("labels", "traefik")
-                .put("traefik-confirmed", confirmed);
+                .put("traefik-confirmed", confirmed)
+                .setAll(settings);
         Scrimp balancer = rig.scrimp("lb", "-c", site.write("lb.json", config).toString())
                 .under(network)
                 .start();
@@ -87,7 +94,8 @@ class TraefikLabelsIT {
         int port = RefusingAddress.portForLater();
         rig.closing(TestEndpoint.at(
                 new InetSocketAddress("127.0.0.2", port),
-                (request, in, out) -> TestEndpoint.reply(out, name + " got " + request.headers())));
+                (request, in, out) ->
+                        TestEndpoint.reply(out, name + " got " + request.target() + " " + request.headers())));
         engine.run(ScriptedEngine.container(
                 name,
                 "127.0.0.2",
@@ -236,6 +244,150 @@ class TraefikLabelsIT {
         }
         assertThat(confirmOnTerminal("y")).isZero();
         await("https://a.test/", "site got");
+    }
+
+    /** Merges the JSON object at the beginning of {@code text} into the section {@code docker}. */
+    private void paste(String text) throws IOException {
+        new ObjectMapper().readerForUpdating(settings).readValue(text);
+    }
+
+    private Scrimp command(String... arguments) throws Exception {
+        return rig.scrimp(arguments)
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .start();
+    }
+
+    private void runAt(String name, String... labels) throws IOException {
+        run(
+                name,
+                Stream.concat(Stream.of("R.a.rule=Host(`" + name + ".test`)"), Stream.of(labels))
+                        .toArray(String[]::new));
+    }
+
+    @Test
+    void privateContainersAndEntryPointsServeOnlyTheirOwnClients() throws Exception {
+        paste("""
+                {"constraint": {"label": "traefik.external=true", "filters": [{"allow": "127.0.0.9"}]},
+                 "entrypoints": {"websecure": [], "homesec": [{"allow": "127.0.0.9"}]}}""");
+        runAt("shop", "traefik.external=true", "R.a.entrypoints=websecure");
+        runAt("both", "traefik.external=true", "R.a.entrypoints=homesec,websecure");
+        runAt("home", "traefik.external=true", "R.a.entrypoints=homesec");
+        runAt("vault", "R.a.entrypoints=websecure");
+        run("own", "scrimp.domains=own.test");
+        startBalancer(true);
+
+        for (String name : List.of("shop", "both", "home", "vault", "own")) {
+            String url = "https://" + name + ".test/";
+            Waiting.until(
+                    name + " serves the LAN",
+                    () -> curl(url, "--interface", "127.0.0.9").contains(name + " got"));
+            assertThat(curl(url)).startsWith(List.of("shop", "both").contains(name) ? "HTTP/1.1 200" : "HTTP/1.1 403");
+        }
+    }
+
+    @Test
+    void yesDoesNotPublishTheContainersThatLackAnUnknownLabel() throws Exception {
+        runAt("shop", "traefik.external=true");
+        runAt("vault");
+        startBalancer(false).awaitLog("traefik.external=true is not supported");
+        await("https://vault.test/", "HTTP/1.1 503");
+
+        Scrimp confirm = command("confirm", "--yes");
+        confirm.awaitStdout(
+                line -> line.contains("only some containers have the label traefik.external=true"), "the warning");
+        assertThat(confirm.awaitExit()).isNotZero();
+        assertThat(curl("https://vault.test/")).startsWith("HTTP/1.1 503");
+    }
+
+    @Test
+    void everyPastedHintLeavesAnUnrelatedPathUnchanged() throws Exception {
+        List<String> cases = """
+                M.#.replacepathregex.regex=^/.well-known/ca(l|rd)dav M.#.replacepathregex.replacement=/remote.php/dav/
+                M.#.redirectregex.regex=https://(.*)/.well-known/(?:card|cal)dav M.#.redirectregex.replacement=https://${1}/remote.php/dav
+                M.#.replacepathregex.regex=^/old M.#.replacepathregex.replacement=/new
+                M.#.replacepath.path=/new
+                M.#.redirectregex.regex=/old
+                M.#.redirectscheme.scheme=http
+                M.#.stripprefixregex.regex=/old
+                M.#.stripprefix.prefixes=
+                M.#.errors.status=500
+                M.#.retry.attempts=2
+                M.#.circuitbreaker.expression=x
+                M.#.contenttype=true
+                M.#.compress.minresponsebodybytes=1
+                M.#.buffering.maxrequestbodybytes=2000
+                M.#.ratelimit.average=100
+                M.#.headers.allowedhosts=a.test
+                M.#.ipallowlist.ipstrategy.depth=1
+                M.#.digestauth.users=x
+                R.a.middlewares=secHeaders@file
+                R.a.middlewares=secured@file
+                R.a.entrypoints=homesec
+                traefik.external=true
+                M.#.addprefix.prefix=/new
+                """.lines().toList();
+        for (int i = 0; i < cases.size(); i++) {
+            String labels = cases.get(i) + (cases.get(i).startsWith("M.") ? " R.a.middlewares=#" : "");
+            runAt("c" + i, labels.replace("#", "m" + i).split(" "));
+        }
+        Scrimp first = startBalancer(true);
+        Map<String, String> blanks = Map.of(
+                "PATH",
+                "/old",
+                "NEW PATH",
+                "/new",
+                "PREFIX",
+                "/new",
+                "URL",
+                "/new",
+                "HEADER NAME",
+                "X-A",
+                "ADDRESS/BITS",
+                "127.0.0.0/8",
+                "HASH",
+                USERS.split(":")[1],
+                "NAME",
+                "anna");
+        for (int i = 0; i < cases.size(); i++) {
+            String hint = hintFor("c" + i);
+            for (Map.Entry<String, String> blank : blanks.entrySet()) {
+                hint = hint.replace('"' + blank.getKey() + '"', '"' + blank.getValue() + '"');
+            }
+            paste(hint.split("\"docker\": ", 2)[1]);
+        }
+        first.term();
+        first.awaitExit();
+        startBalancer(true);
+
+        for (int i = 0; i < cases.size(); i++) {
+            String url = "https://c" + i + ".test/unrelated/a?b";
+            String expected = " got " + (cases.get(i).contains("addprefix") ? "/new" : "") + "/unrelated/a?b ";
+            Waiting.until(cases.get(i), () -> !curl(url).matches("(?s)(HTTP/1.1 (404|503).*)?"));
+            assertThat(curl(url, "-u", "anna:secret")).as(cases.get(i)).contains(expected);
+        }
+        for (String host : List.of("c0", "c1")) {
+            assertThat(curl("https://" + host + ".test/.well-known/caldav"))
+                    .startsWith("HTTP/1.1 301")
+                    .contains("/remote.php/dav/");
+        }
+        assertThat(curl("https://c2.test/old")).contains("got /new ");
+    }
+
+    /** Returns the message and the hint of a container's problem. */
+    private String hintFor(String container) throws IOException {
+        String socket = directory.resolve("state/admin-lb/socket").toString();
+        List<String> found = new ArrayList<>();
+        Waiting.until("the problem of " + container, () -> {
+            String status = output(List.of("curl", "-s", "--unix-socket", socket, "http://localhost/api/v1/status"));
+            new ObjectMapper()
+                    .readTree(status).findParents("hint").stream()
+                            .map(problem -> problem.path("message").asText() + " "
+                                    + problem.path("hint").asText())
+                            .filter(text -> text.contains("container " + container + " "))
+                            .forEach(found::add);
+            return !found.isEmpty();
+        });
+        return found.get(0);
     }
 
     private int confirmOnTerminal(String answer) throws Exception {

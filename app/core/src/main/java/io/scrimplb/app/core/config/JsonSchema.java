@@ -68,7 +68,8 @@ public final class JsonSchema {
             return list.single() ? anyOf(array, element) : array;
         }
         if (type instanceof MapType<?> map) {
-            return typed("object").set("additionalProperties", of(map.value(), name));
+            ObjectNode object = typed("object").set("additionalProperties", of(map.value(), name));
+            return map.listed() ? anyOf(object, of(new ListType<>("names", map.name()), name)) : object;
         }
         return scalar(type);
     }

@@ -210,6 +210,14 @@ public final class SchemaReader {
     }
 
     private Optional<?> map(MapType<?> type, boolean secret, ConfigNode node, String path) {
+        if (type.listed() && !(node instanceof Mapping)) {
+            return list(new ListType<>("names", type.name()), secret, node, path)
+                    .map(names -> {
+                        Map<Object, Object> empty = new LinkedHashMap<>();
+                        ((List<?>) names).forEach(name -> empty.put(name, List.of()));
+                        return Collections.unmodifiableMap(empty);
+                    });
+        }
         if (!(node instanceof Mapping mapping)) {
             problems.add(node.origin(), path, "expected an object { … }, not " + node.label());
             return Optional.empty();

@@ -84,8 +84,14 @@ public sealed interface ValueType<T> {
      *
      * @param label a description of the contents, such as {@code names and values}
      * @param name the type of the keys
+     * @param listed whether users may write only the keys, as a list. The value of each key is then an empty list
      */
-    record MapType<T>(String label, ScalarType<String> name, ValueType<T> value) implements ValueType<Map<String, T>> {}
+    record MapType<T>(String label, ScalarType<String> name, ValueType<T> value, boolean listed)
+            implements ValueType<Map<String, T>> {
+        public MapType(String label, ScalarType<String> name, ValueType<T> value) {
+            this(label, name, value, false);
+        }
+    }
 
     /**
      * A string, number or boolean. This is a class rather than a record because types are compared by identity, and

@@ -94,8 +94,9 @@ public enum RoutingProblem implements ProblemCode {
             Subject.APPLICATION,
             "{name} cannot be reached over HTTPS",
             "The TLS handshake with {endpoint} fails.",
-            "Check the application's certificate and its 'backend-tls' setting. If the application"
-                    + " does not speak HTTPS, set" + " its protocol to 'http'.")),
+            "Check the application's certificate and its 'backend-tls' setting. To accept a self-signed certificate,"
+                    + " set backend-tls.insecure to true, or add the label scrimp.backend-tls.insecure=true. If the"
+                    + " application does not speak HTTPS, set its protocol to 'http'.")),
     ENDPOINT_NOT_RESPONDING(error(
             Subject.APPLICATION,
             "{name} is not responding",

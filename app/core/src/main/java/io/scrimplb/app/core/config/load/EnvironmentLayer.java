@@ -180,6 +180,9 @@ final class EnvironmentLayer {
                 value.stripLeading().startsWith("[") || value.stripLeading().startsWith("{");
         boolean shorthand = target.type() instanceof ObjectType objectType
                 && objectType.shorthand().isPresent();
+        if (!json && target.type() instanceof MapType<?> map && map.listed()) {
+            return Optional.of(Sequence.ofCommaSeparated(value, origin));
+        }
         if (object && !json && !shorthand) {
             problems.add(origin, target.joined(), "write the value as JSON, or set a variable for each key");
             return Optional.empty();

@@ -2,6 +2,7 @@ package io.scrimplb.app.agent.cli;
 
 import io.scrimplb.app.agent.api.ConfirmationResources;
 import io.scrimplb.app.agent.api.ConfirmationResources.Unconfirmed;
+import io.scrimplb.app.agent.containers.ContainerWatcher;
 import io.scrimplb.app.core.cli.AdminClient;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
@@ -53,12 +54,24 @@ public record ConfirmCommand(CommandContext context) {
         if (waiting.routes().isEmpty()) {
             return false;
         }
+        List<String> warnings = waiting.routes().stream()
+                .filter(line -> line.startsWith(ContainerWatcher.WARNING))
+                .toList();
+        warnings.forEach(context.out()::println);
+        context.out().flush();
+        if (!warnings.isEmpty()
+                && !(context.interactive().getAsBoolean()
+                        && context.confirms("Are the containers without that label public too?"))) {
+            throw new CommandFailure("nothing was published; set docker.constraint and restart, or remove that label");
+        }
         context.out().println("Traefik's labels will publish these routes:");
-        waiting.routes().forEach(route -> context.out().println("  " + route));
+        waiting.routes().stream()
+                .filter(line -> !warnings.contains(line))
+                .forEach(route -> context.out().println("  " + route));
         context.out().print("""
-                Traefik's own configuration is not read, so any protection on its entry points is lost.
+                Traefik's own configuration is not read, so an entry point has only the filters in docker.entrypoints.
                 Containers without traefik.enable=true are included, even if Traefik ignored them.
-                So are containers that its constraints excluded, and those of a second, private Traefik.
+                So are those of a second, private Traefik, unless docker.constraint names the label of the public ones.
                 A container at /admin does not get /admin.php; the container at / gets it, without the protection of /admin.
                 To keep a container private, first give it the label scrimp.enable=false.
                 """);

@@ -16,10 +16,11 @@ import java.util.Set;
  * @param labels additional label formats to read, such as Traefik's
  * @param trustImages whether to use labels and variables that a container inherits from its image
  * @param defaultDomain the pattern for the domain of a container that names none
- * @param entrypoints Traefik's public entry points; empty to assume the conventional names
+ * @param entrypoints the filters of each Traefik entry point that is served; empty to assume the conventional names
  * @param traefikConfirmed whether Traefik's labels are used without {@code scrimp confirm}
  * @param traefikWildcards whether the wildcards in Traefik's {@code tls.domains} replace the hosts' own certificates
  * @param middlewares the filters that replace Traefik's middlewares, by {@link #traefikName}
+ * @param constraint the label that marks the public containers, if not all are public
  */
 public record DockerConfig(
         boolean enabled,
@@ -27,10 +28,14 @@ public record DockerConfig(
         Set<Labels> labels,
         boolean trustImages,
         Optional<String> defaultDomain,
-        List<String> entrypoints,
+        Map<String, List<SettingsLayer.Filter>> entrypoints,
         boolean traefikConfirmed,
         boolean traefikWildcards,
-        Map<String, List<SettingsLayer.Filter>> middlewares) {
+        Map<String, List<SettingsLayer.Filter>> middlewares,
+        Optional<Constraint> constraint) {
+    /** A container gets {@code filters} unless it has {@code label} with exactly this value. */
+    public record Constraint(String label, String value, List<SettingsLayer.Filter> filters) {}
+
     /** The programs whose labels can be read. */
     public enum Labels {
         SCRIMP,
@@ -43,13 +48,18 @@ public record DockerConfig(
 
     public DockerConfig {
         labels = Set.copyOf(labels);
-        entrypoints = List.copyOf(entrypoints);
+        entrypoints = Map.copyOf(entrypoints);
         middlewares = Map.copyOf(middlewares);
     }
 
     /** Returns a name in lower case and without {@code @docker}. With another suffix, it names a different object. */
     public static String traefikName(String written) {
         return written.strip().toLowerCase(Locale.ROOT).replaceFirst("@docker$", "");
+    }
+
+    /** Returns whether a filter may keep a request from the application. */
+    public static boolean restricts(SettingsLayer.Filter filter) {
+        return !filter.accessHash().isEmpty() || filter.kind().equals("respond");
     }
 
     public boolean readsTraefik() {

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Defines the Docker settings. */
@@ -64,11 +65,33 @@ public final class DockerSchema implements ConfigSection {
             new ScalarType<>("domain with {name}", DockerSchema::parseDomainPattern),
             "Domain of a container that names none and has the label scrimp.enable=true or"
                     + " traefik.enable=true, such as {name}.example.com. {name} is the application's name.");
-    private static final Key<List<String>> ENTRYPOINTS = Key.of(
-            "entrypoints",
-            new ListType<>("names", ScalarTypes.NAME),
-            "Traefik's public entry points. Routers that use only other entry points are not served."
-                    + " Default: web, websecure, web-secure, http and https.");
+    private static final Key<Map<String, List<Values>>> ENTRYPOINTS = Key.of(
+                    "entrypoints",
+                    new MapType<>(
+                            "names and lists of filters, or list of names",
+                            new ScalarType<>("name", text -> DockerConfig.traefikName(ScalarTypes.NAME.parse(text))),
+                            FilterSchema.FILTERS,
+                            true),
+                    "Traefik's entry points, each with the filters for its routers. An entry point without filters is public."
+                            + " Routers that use only other entry points are not served."
+                            + " Default: web, websecure, web-secure, http and https.")
+            .protective();
+    private static final Key<String> CONSTRAINT_LABEL = Key.of(
+                    "label",
+                    new ScalarType<>("NAME=VALUE", DockerSchema::parseLabel),
+                    "The label of the public containers, such as traefik.external=true.")
+            .mandatory();
+    private static final Key<List<Values>> CONSTRAINT_FILTERS = Key.of(
+                    "filters",
+                    FilterSchema.FILTERS,
+                    "Filters for the containers that lack the label, or have another value. One of them must restrict access.")
+            .mandatory();
+    private static final Key<Values> CONSTRAINT = Key.of(
+                    "constraint",
+                    ObjectType.optional(CONSTRAINT_LABEL, CONSTRAINT_FILTERS),
+                    "Makes every container that is served by its labels private, unless it has a certain label. See"
+                            + " [Public and private sites](../how-to/private-sites.md).")
+            .protective();
     private static final Key<Boolean> TRAEFIK_CONFIRMED = Key.of(
                     "traefik-confirmed",
                     ScalarTypes.BOOLEAN,
@@ -95,6 +118,7 @@ public final class DockerSchema implements ConfigSection {
             TRUST_IMAGES,
             DEFAULT_DOMAIN,
             ENTRYPOINTS,
+            CONSTRAINT,
             TRAEFIK_CONFIRMED,
             TRAEFIK_WILDCARDS,
             MIDDLEWARES);
@@ -140,31 +164,59 @@ public final class DockerSchema implements ConfigSection {
 
     @Override
     public DockerConfig toConfig(Values docker, Values root) {
-        Map<String, List<SettingsLayer.Filter>> middlewares = new HashMap<>();
-        docker.need(MIDDLEWARES)
-                .forEach((name, entries) -> middlewares.put(
-                        name,
-                        entries.stream()
-                                .flatMap(entry -> FilterSchema.byKind(entry).stream())
-                                .toList()));
         return new DockerConfig(
                 docker.need(ENABLED),
                 docker.find(SOCKET),
                 Set.copyOf(docker.need(LABELS)),
                 docker.need(TRUST_IMAGES),
                 docker.find(DEFAULT_DOMAIN),
-                docker.need(ENTRYPOINTS),
+                filtersByName(docker.need(ENTRYPOINTS)),
                 docker.need(TRAEFIK_CONFIRMED),
                 docker.need(TRAEFIK_WILDCARDS),
-                middlewares);
+                filtersByName(docker.need(MIDDLEWARES)),
+                docker.find(CONSTRAINT).map(DockerSchema::constraint));
+    }
+
+    private static DockerConfig.Constraint constraint(Values values) {
+        String[] label = values.need(CONSTRAINT_LABEL).split("=", 2);
+        return new DockerConfig.Constraint(label[0], label[1], filters(values.need(CONSTRAINT_FILTERS)));
+    }
+
+    private static Map<String, List<SettingsLayer.Filter>> filtersByName(Map<String, List<Values>> written) {
+        Map<String, List<SettingsLayer.Filter>> filters = new HashMap<>();
+        written.forEach((name, entries) -> filters.put(name, filters(entries)));
+        return filters;
+    }
+
+    private static List<SettingsLayer.Filter> filters(List<Values> entries) {
+        return entries.stream()
+                .flatMap(entry -> FilterSchema.byKind(entry).stream())
+                .toList();
     }
 
     @Override
     public void check(Values docker, Values root, ProblemList problems) {
-        docker.find(MIDDLEWARES)
-                .orElse(Map.of())
-                .values()
+        Stream.of(ENTRYPOINTS, MIDDLEWARES)
+                .flatMap(key -> docker.find(key).orElse(Map.of()).values().stream())
                 .forEach(entries -> entries.forEach(entry -> ApplicationLabels.checkFilter(entry, problems)));
+        docker.find(CONSTRAINT).ifPresent(constraint -> {
+            List<Values> entries = constraint.find(CONSTRAINT_FILTERS).orElse(List.of());
+            entries.forEach(entry -> ApplicationLabels.checkFilter(entry, problems));
+            if (problems.isEmpty() && filters(entries).stream().noneMatch(DockerConfig::restricts)) {
+                problems.add(
+                        constraint.origin(),
+                        constraint.path(CONSTRAINT_FILTERS),
+                        "must restrict access, as [{allow: private}] does");
+            }
+        });
+    }
+
+    private static String parseLabel(String text) throws BadValueException {
+        if (!text.matches("[^=\\s]+=\\S.*")) {
+            throw new BadValueException(
+                    "must be a label and its value, such as traefik.external=true, not " + QuotedText.quote(text));
+        }
+        return text;
     }
 
     private static String parseDomainPattern(String text) throws BadValueException {

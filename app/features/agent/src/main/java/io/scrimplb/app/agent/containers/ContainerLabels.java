@@ -11,6 +11,7 @@ import io.scrimplb.app.core.config.settings.ApplicationDefaults;
 import io.scrimplb.app.core.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
@@ -155,6 +156,7 @@ record ContainerLabels(
                 labels.keySet().removeAll(PORT);
             }
             labels.putAll(own);
+            config.constraint().ifPresent(constraint -> labels.putAll(filtersOf(constraint, container)));
             if (config.traefikWildcards() && !shared.wildcards().isEmpty()) {
                 labels.putIfAbsent("wildcards", String.join(",", shared.wildcards()));
             }
@@ -176,6 +178,19 @@ record ContainerLabels(
                 fromTraefik,
                 fromTraefik && !has(own, PATHS) ? traefikLabels.routers() : List.of(),
                 applications);
+    }
+
+    /** Returns the labels of the filters that a constraint gives to a container. They precede the translated filters. */
+    private static Map<String, String> filtersOf(DockerConfig.Constraint constraint, Container container) {
+        Map<String, String> labels = new HashMap<>();
+        if (!constraint.value().equals(container.labels().get(constraint.label()))) {
+            int number = TraefikLabels.FIRST_FILTER - constraint.filters().size();
+            for (SettingsLayer.Filter filter : constraint.filters()) {
+                String prefix = "filters." + number++ + ".";
+                TraefikMiddlewares.labelsOf(filter).forEach((key, value) -> labels.put(prefix + key, value));
+            }
+        }
+        return labels;
     }
 
     /** Returns whether the container's own labels would change which requests pass the translated filters. */

@@ -272,7 +272,7 @@ final class ContainerTable {
     }
 
     private boolean isUnconfirmed(Entry entry) {
-        return entry.labels.fromTraefik() && !config.traefikConfirmed() && !confirmation.isGiven();
+        return entry.labels.fromTraefik() && !config.traefikConfirmed() && !confirmation.isGiven(config);
     }
 
     private void followMiddlewares() {
@@ -284,7 +284,7 @@ final class ContainerTable {
     }
 
     /**
-     * Describes the routes that wait for the operator's confirmation, one line for each application, followed by notes
+     * Describes the routes that wait for the operator's confirmation, one line for each application, between warnings and notes
      * on the differences from Traefik. The list is empty if there is nothing to confirm.
      */
     List<String> confirmationLines() {
@@ -313,7 +313,19 @@ final class ContainerTable {
         }
         return routes.isEmpty()
                 ? List.of()
-                : Stream.concat(routes.stream(), notes.stream()).toList();
+                : Stream.of(constraintWarnings(), routes, notes)
+                        .flatMap(Set::stream)
+                        .toList();
+    }
+
+    /** Warns of each label that may set the public containers apart from those that wait for confirmation. */
+    private Set<String> constraintWarnings() {
+        return entries.values().stream()
+                .filter(entry -> config.constraint().isEmpty() && entry.labels.fromTraefik())
+                .flatMap(entry -> new TraefikLabels(entry.container).inventedLabels().stream())
+                .map(label -> ContainerWatcher.WARNING + "only some containers have the label " + QuotedText.line(label)
+                        + ", so the others may be private; " + TraefikAdvice.constraint(label))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /**

@@ -62,6 +62,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. All state belongs to one worker thread, which makes only non-blocking requests.
  */
 public final class ContainerWatcher implements AutoCloseable {
+    /** Begins a line of {@link #unconfirmedRoutes} about which the operator must be asked separately. */
+    public static final String WARNING = "Warning: ";
+
     /**
      * How often to poll Podman for its containers. Polling is needed because Podman sends no event when a container
      * begins to stop.
@@ -260,7 +263,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     /** Allows the use of Traefik's labels from now on. Blocks until the decision is saved. */
     public void confirm() throws IOException {
-        confirmation.confirm();
+        confirmation.confirm(config);
         worker.execute(this::update);
     }
 

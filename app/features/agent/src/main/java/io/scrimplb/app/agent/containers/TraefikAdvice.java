@@ -3,6 +3,7 @@ package io.scrimplb.app.agent.containers;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.agent.catalogue.AgentProblem;
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
@@ -29,6 +30,11 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
     private static final Pattern ADDRESS =
             Pattern.compile("https?://(?<host>[\\w.-]+)(:(?<port>[0-9]{1,5}))?(/[\\w./-]*)?"
                     + "(?:[?&](?:rd|authelia_url|allowed_\\w+)=[^&\\s]*)*+");
+
+    private static final Pattern HEADERS_NAME =
+            Pattern.compile("((middlewares?|default|sec|secure|security)[-_]?){0,3}(headers?|hsts)(@\\w+)?");
+    private static final Pattern LOGIN_NAME = Pattern.compile("auth|login|sso|oidc");
+    private static final Pattern PRIVATE_LABEL = Pattern.compile("(?i)intern|intra|priv|local|lan|vpn|tail|home|false");
 
     private static final String TRAEFIK_FORWARD_AUTH_PORT = "4181";
 
@@ -72,15 +78,65 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
             case "ipallowlist", "ipwhitelist" -> template(name, "'allow': ['ADDRESS/BITS']");
             case "headers" -> template(name, "'headers': {'response': {'set': {'HEADER NAME': 'VALUE'}}}");
             case "redirectregex", "redirectscheme" ->
-                template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
-                        + " If it only redirects to HTTPS, write [].";
-            case "addprefix", "replacepath", "replacepathregex", "stripprefix", "stripprefixregex" ->
-                template(name, "'rewrite': {'path': 'PATH'}");
-            default ->
-                mapping(name, json("[{'auth': {'login': 'sso'}}]"))
-                        + json(" That fits if it asks for a login, which you define in logins. For an allow list, write"
-                                + " [{'allow': ['192.0.2.0/24']}]. If it restricts nothing, write [].");
+                davRedirect(name, options)
+                        .orElseGet(() -> template(name, "'when': {'paths': 'PATH'}, 'respond': {'location': 'URL'}")
+                                + " If it only redirects to HTTPS, write [].");
+            case "replacepath", "replacepathregex" ->
+                davRedirect(name, options)
+                        .orElseGet(() ->
+                                template(name, "'when': {'exact-paths': 'PATH'}, 'rewrite': {'path': 'NEW PATH'}"));
+            case "addprefix" -> template(name, "'when': {'paths': '/'}, 'rewrite': {'path': 'PREFIX'}");
+            case "stripprefix", "stripprefixregex" ->
+                template(name, "'when': {'paths': 'PATH'}, 'rewrite': {'path': '/'}");
+            default -> byName(name);
         };
+    }
+
+    /** Recognizes the middleware from Nextcloud's manual, which leads calendar and contact clients to its DAV server. */
+    private static Optional<String> davRedirect(String name, TraefikOptions options) {
+        boolean recognized = options.text("regex").orElse("").matches(".*well-known/.*dav.*")
+                && options.text("replacement").orElse("").matches("(https?://[^/]+)?/remote\\.php/dav/?");
+        String filters = json("[{'when': {'exact-paths': ['/.well-known/carddav', '/.well-known/caldav']},"
+                + " 'respond': {'status': 301, 'location': '/remote.php/dav/'}}]");
+        return recognized ? Optional.of(mapping(name, filters)) : Optional.empty();
+    }
+
+    /** Guesses what an unknown middleware does. Unless its name rules that out, the guess restricts access. */
+    private static String byName(String name) {
+        String login = "[{'auth': {'login': 'sso'}}]";
+        String filters = LOGIN_NAME.matcher(name).find() ? login : "[{'allow': ['private']}]";
+        if (HEADERS_NAME.matcher(name).matches()) {
+            filters = "[{'headers': {'response': {'set': {'X-Content-Type-Options': 'nosniff'}}}}]";
+        }
+        return mapping(name, json(filters))
+                + " That is a guess from its name, so compare it with Traefik's definition."
+                + json(" For a login that you define in logins, write " + login + ". For an allow list, write"
+                        + " [{'allow': ['192.0.2.0/24']}]. If it restricts nothing, write [].");
+    }
+
+    /** Returns the setting for a label, given as NAME=VALUE. A label that may mark private containers is not filled in. */
+    static String constraint(String label) {
+        boolean doubtful = PRIVATE_LABEL.matcher(label).find();
+        return QuotedText.printable(
+                "if a label marks your public containers, add this to the configuration and restart: "
+                        + json("'docker': {'constraint': {'label': %s, 'filters': [{'allow': ['private']}]}}")
+                                .formatted(TextNode.valueOf(doubtful ? "NAME=VALUE" : label))
+                        + (doubtful ? ", with that label in place of NAME=VALUE" : ""));
+    }
+
+    /** Returns the setting that makes unknown entry points private, and leaves the others as they are. */
+    static String entryPoints(List<String> names, DockerConfig config) {
+        ObjectNode mapping = Json.object();
+        if (config.entrypoints().isEmpty()) {
+            TraefikEntryPoints.CONVENTIONAL.forEach(mapping::putArray);
+        }
+        names.stream()
+                .filter(name -> !mapping.has(name))
+                .forEach(name ->
+                        mapping.putArray(name).addObject().putArray("allow").add("private"));
+        return QuotedText.printable(json(
+                        "merge this into the configuration and restart, with [] for each public entry point: 'docker': {'entrypoints': ")
+                + mapping + "}");
     }
 
     private String forwardAuth(String middleware, TraefikOptions options) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
@@ -8,7 +9,8 @@ import java.util.Optional;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers whether the operator has agreed to publish the containers that have Traefik's labels. Thread-safe.
+ * Remembers whether the operator has agreed to publish the containers that have Traefik's labels. An agreement
+ * that was given under a constraint ends with that constraint, so that a lost setting publishes nothing. Thread-safe.
  */
 public final class TraefikConfirmation {
     private static final String FILE = "traefik-labels.txt";
@@ -16,7 +18,7 @@ public final class TraefikConfirmation {
     private static final String CONFIRMED = "(confirmed)";
 
     private final Optional<StateDirectory> directory;
-    private volatile boolean given;
+    private volatile String given = "";
 
     /** Creates an instance that has no confirmation and cannot save one. */
     public TraefikConfirmation() {
@@ -29,22 +31,29 @@ public final class TraefikConfirmation {
         var state = new StateDirectory(path);
         this.directory = Optional.of(state);
         try {
-            given = state.read(FILE).orElse("").equals(CONFIRMED);
+            given = state.read(FILE).orElse("");
         } catch (IOException e) {
             LoggerFactory.getLogger(TraefikConfirmation.class)
                     .warn("{} cannot be used: {}", path.resolve(FILE), IoErrorText.text(e));
         }
     }
 
-    boolean isGiven() {
-        return given;
+    boolean isGiven(DockerConfig config) {
+        return given.equals(CONFIRMED) || given.equals(text(config));
+    }
+
+    private static String text(DockerConfig config) {
+        return CONFIRMED
+                + config.constraint()
+                        .map(constraint -> " " + constraint.label() + "=" + constraint.value())
+                        .orElse("");
     }
 
     /** Saves the confirmation. This method blocks. */
-    synchronized void confirm() throws IOException {
+    synchronized void confirm(DockerConfig config) throws IOException {
         directory
                 .orElseThrow(() -> new IOException("this process has no state directory"))
-                .write(FILE, CONFIRMED);
-        given = true;
+                .write(FILE, text(config));
+        given = text(config);
     }
 }

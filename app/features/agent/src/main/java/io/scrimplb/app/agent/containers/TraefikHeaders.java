@@ -44,6 +44,8 @@ final class TraefikHeaders {
         options.ignore("sslproxyheaders.x-forwarded-proto", "https");
         options.ignore("isdevelopment", "false");
         options.flag("sslredirect");
+        options.flag("sslforcehost");
+        options.text("sslhost");
         options.below(CUSTOM_REQUEST).forEach((name, value) -> request.put(name, literal(value)));
 
         Map<String, String> headers = options.below(CUSTOM_RESPONSE);

@@ -12,7 +12,6 @@ import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,13 +38,9 @@ final class TraefikLabels {
     private static final Pattern PART =
             Pattern.compile("traefik\\.http\\.(routers|services|middlewares)\\.([^.]+)\\.(.+)");
 
-    /**
-     * The conventional entry point names for ports 80 and 443. Any other entry point may be meant for internal access
-     * only.
-     */
-    private static final Set<String> PUBLIC_ENTRY_POINTS = Set.of("web", "websecure", "web-secure", "http", "https");
-
-    private static final Set<String> TLS_ENTRY_POINTS = Set.of("websecure", "web-secure", "https");
+    /** Matches the names that users invent for Traefik's constraints, and none of Traefik's own labels. */
+    private static final Pattern INVENTED = Pattern.compile(
+            "(?i)traefik\\.(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
 
     /**
      * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
@@ -53,6 +48,8 @@ final class TraefikLabels {
      */
     private static final Pattern HARMLESS =
             Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|rulesyntax|observability\\..*");
+
+    private static final String TRANSPORT = "loadbalancer.serverstransport";
 
     private static final Map<String, String> SERVICE_KEYS = Map.of(
             "loadbalancer.server.port", "port",
@@ -70,7 +67,6 @@ final class TraefikLabels {
             "loadbalancer.passhostheader", "filters.0.rewrite.host",
             "loadbalancer.server.url", "port",
             "loadbalancer.server.weight", "weight",
-            "loadbalancer.serverstransport", "backend-tls",
             "loadbalancer.strategy", "balance");
 
     /** Matches the usual spellings of a rule for all hosts, such as {@code HostRegexp(`{host:.+}`)}. */
@@ -160,6 +156,9 @@ final class TraefikLabels {
 
     private final List<String> refusals = new ArrayList<>();
 
+    /** The labels that belong to no HTTP router, service or middleware. */
+    private final Map<String, String> unknown = new TreeMap<>();
+
     /** The first reason why each middleware has no translation. */
     private final Map<String, String> unmapped = new TreeMap<>();
 
@@ -198,12 +197,27 @@ final class TraefikLabels {
                     .computeIfAbsent(part.group(2), name -> new TreeMap<>())
                     .put(part.group(3), value);
         } else {
-            refusals.add(Translation.refusal(label, value)
-                    + Translation.replacement(
-                            label.matches("traefik\\.(tcp|udp)\\..*")
-                                    ? "protocol, with scrimp.listen-port"
-                                    : "domains"));
+            unknown.put(label, value);
         }
+    }
+
+    private void refuseUnknown(String label, String value) {
+        String advice = Translation.replacement(
+                label.matches("traefik\\.(tcp|udp)\\..*") ? "protocol, with scrimp.listen-port" : "domains");
+        refusals.add(Translation.refusal(label, value)
+                + inventedLabels().stream()
+                        .filter(invented -> invented.equalsIgnoreCase(label + "=" + value))
+                        .findFirst()
+                        .map(invented -> "; " + TraefikAdvice.constraint(invented))
+                        .orElse(advice));
+    }
+
+    /** Returns the labels that may be meant for a constraint, as NAME=VALUE. */
+    List<String> inventedLabels() {
+        return container.labels().entrySet().stream()
+                .filter(label -> INVENTED.matcher(label.getKey()).matches())
+                .map(label -> label.getKey() + "=" + label.getValue().strip())
+                .toList();
     }
 
     /** Returns the options of the middlewares that the container defines for others, by name. */
@@ -261,7 +275,12 @@ final class TraefikLabels {
                         config,
                         shared))
                 .map(Map.Entry::getKey)
-                .findFirst();
+                .findFirst()
+                .or(() -> all("routers").entrySet().stream()
+                        .filter(router ->
+                                entryPoints(router.getValue()).isEmpty() && isPrivate(router.getValue(), config))
+                        .map(router -> "traefik.http.routers." + router.getKey())
+                        .findFirst());
     }
 
     private boolean restricts(String label, String value, DockerConfig config, Shared shared) {
@@ -276,10 +295,9 @@ final class TraefikLabels {
             case "middlewares" ->
                 !names(value).stream()
                         .allMatch(name -> config.middlewares().containsKey(name)
-                                ? config.middlewares().get(name).stream().noneMatch(TraefikMiddlewares::restricts)
+                                ? config.middlewares().get(name).stream().noneMatch(DockerConfig::restricts)
                                 : isOpen(definitions(name, shared)));
-            case "entrypoints" ->
-                router.group(1).equals("http") && Collections.disjoint(publicEntryPoints(config), names(value));
+            case "entrypoints" -> router.group(1).equals("http") && !TraefikEntryPoints.isPublic(names(value), config);
             case "rule" -> RESTRICTING_RULE.matcher(value).find();
             case "tls.options" -> !value.equals("default");
             default -> false;
@@ -291,10 +309,6 @@ final class TraefikLabels {
                 && middleware.stream()
                         .flatMap(definition -> definition.options().keySet().stream())
                         .allMatch(option -> OPEN_MIDDLEWARES.contains(option.split("\\.", -1)[0]));
-    }
-
-    private static Collection<String> publicEntryPoints(DockerConfig config) {
-        return config.entrypoints().isEmpty() ? PUBLIC_ENTRY_POINTS : names(String.join(",", config.entrypoints()));
     }
 
     List<String> usedMiddlewares() {
@@ -318,6 +332,9 @@ final class TraefikLabels {
         if (disabled) {
             return Translation.NONE;
         }
+        config.constraint()
+                .ifPresent(constraint -> unknown.remove(constraint.label().toLowerCase(Locale.ROOT)));
+        unknown.forEach(this::refuseUnknown);
         Optional<String> defaultRule =
                 config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
         if (all("routers").isEmpty() && refusals.isEmpty()) {
@@ -327,23 +344,40 @@ final class TraefikLabels {
             }
             all("routers").put("NAME", new TreeMap<>());
         }
+        List<Map<String, String>> unserved = new ArrayList<>();
         all("routers").forEach((name, keys) -> {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
-            if (!isPrivate(keys, config)) {
+            List<List<SettingsLayer.Filter>> filters = TraefikEntryPoints.filters(entryPoints(keys), config);
+            if (filters.size() > 1) {
+                refusals.add("the router " + QuotedText.printable(name)
+                        + " is on private entry points with different filters;"
+                        + " give them the same filters in docker.entrypoints");
+            }
+            if (filters.isEmpty() && !config.entrypoints().isEmpty()) {
+                unserved.add(keys);
+            } else {
                 keys.forEach((key, value) -> check(name, key, value, config));
                 router(name, keys, middlewares(keys, config, shared)).ifPresent(routers::add);
             }
         });
         if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
             // The redirect may lead to the private router, so it must not become a route to the container.
-            routers.removeIf(Router::onlyRedirects);
+            routers.removeIf(
+                    router -> router.onlyRedirects() && !router.middlewares().hasPrivateEntryPoint());
         }
+        // The entry point itself may redirect, so the HTTP router of a pair is not served without the HTTPS router.
+        routers.removeIf(router -> unserved.stream().anyMatch(other -> isHttpHalf(router, other)));
         List<Router> all = List.copyOf(routers);
-        routers.removeIf(
-                router -> all.stream().anyMatch(other -> router.yieldsTo(other) || redirectsTo(router, other)));
+        routers.removeIf(router -> all.stream()
+                .anyMatch(
+                        other -> router.yieldsTo(other) || redirectsTo(router, other) || isAlsoPublic(router, other)));
         routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
         if (routers.isEmpty() && refusals.isEmpty()) {
-            refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists");
+            List<String> names = unserved.stream()
+                    .flatMap(keys -> entryPoints(keys).stream())
+                    .toList();
+            refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists"
+                    + (names.isEmpty() ? "" : "; " + TraefikAdvice.entryPoints(names, config)));
         }
         return new Translation(applications(), refusals);
     }
@@ -465,6 +499,9 @@ final class TraefikLabels {
     /** Translates a router's middlewares. The operator's mapping takes precedence over the labels. */
     private TraefikMiddlewares middlewares(Map<String, String> router, DockerConfig config, Shared shared) {
         var middlewares = new TraefikMiddlewares(unmapped::putIfAbsent);
+        TraefikEntryPoints.filters(entryPoints(router), config).stream()
+                .findFirst()
+                .ifPresent(middlewares::addEntryPoint);
         List<String> names = new ArrayList<>(middlewareNames(router));
         for (int i = 0; i < names.size(); i++) {
             String name = names.get(i);
@@ -534,6 +571,23 @@ final class TraefikLabels {
         return router.onlyRedirects() && usesTls(other.keys()) && !router.hasProtectionOf(other);
     }
 
+    private static boolean isHttpHalf(Router router, Map<String, String> other) {
+        return !usesTls(router.keys())
+                && (usesTls(other) || TraefikEntryPoints.CONVENTIONAL.containsAll(entryPoints(router.keys())))
+                && TraefikRule.parse(other.getOrDefault("rule", ""))
+                        .filter(router.rule()::sharesRouteWith)
+                        .isPresent();
+    }
+
+    /** Returns whether {@code other} serves the routes of a private router on a public HTTPS entry point. */
+    private boolean isAlsoPublic(Router router, Router other) {
+        return router.middlewares().hasPrivateEntryPoint()
+                && !other.middlewares().hasPrivateEntryPoint()
+                && usesTls(other.keys())
+                && other.rule().includes(router.rule())
+                && service(router.name(), router.keys()).equals(service(other.name(), other.keys()));
+    }
+
     /** Refuses a pair of routers if a request could pass other filters here than in Traefik. */
     private void checkOverlap(Router router, Router other) {
         boolean ambiguous = router.rule().sharesRouteWith(other.rule())
@@ -560,28 +614,30 @@ final class TraefikLabels {
     private static boolean usesTls(Map<String, String> router) {
         return !router.getOrDefault("tls", "false").matches("(?i)false|f|0")
                 || router.keySet().stream().anyMatch(key -> key.startsWith("tls."))
-                || !Collections.disjoint(TLS_ENTRY_POINTS, entryPoints(router));
+                || !Collections.disjoint(TraefikEntryPoints.TLS, entryPoints(router));
     }
 
     private static List<String> entryPoints(Map<String, String> router) {
         return router.containsKey("entrypoints") ? names(router.get("entrypoints")) : List.of();
     }
 
-    /** Returns whether the user has named the public entry points, and the router uses only others. */
+    /** Returns whether the user has named the entry points, and the router uses no public one. */
     private static boolean isPrivate(Map<String, String> router, DockerConfig config) {
-        return !config.entrypoints().isEmpty()
-                && router.containsKey("entrypoints")
-                && Collections.disjoint(publicEntryPoints(config), entryPoints(router));
+        return !config.entrypoints().isEmpty() && !TraefikEntryPoints.isPublic(entryPoints(router), config);
     }
 
     private void check(String router, String key, String value, DockerConfig config) {
         boolean honoured = switch (key) {
             case "rule", "service", "middlewares", "priority" -> true;
-            case "entrypoints" -> !config.entrypoints().isEmpty() || PUBLIC_ENTRY_POINTS.containsAll(names(value));
+            case "entrypoints" ->
+                !config.entrypoints().isEmpty() || TraefikEntryPoints.CONVENTIONAL.containsAll(names(value));
             case "tls.options" -> value.equals("default");
             default -> HARMLESS.matcher(key).matches();
         };
-        if (!honoured) {
+        if (!honoured && key.equals("entrypoints")) {
+            refusals.add(Translation.refusal("traefik.http.routers." + router + "." + key, value) + "; "
+                    + TraefikAdvice.entryPoints(names(value), config));
+        } else if (!honoured) {
             refuse("routers", router, key, value);
         }
     }
@@ -607,11 +663,18 @@ final class TraefikLabels {
                         labels.put(SERVICE_KEYS.get(key), value);
                     } else if (key.startsWith("loadbalancer.sticky") && !value.equals("false")) {
                         labels.put("sticky", "true");
-                    } else if (!key.equals("loadbalancer.passhostheader") || !value.equals("true")) {
+                    } else if (!isRedundant(key, value)) {
                         refuse("services", service, key, value);
                     }
                 }));
         return labels;
+    }
+
+    /** Returns whether a key of a service states our default, or the container has the label that replaces it. */
+    private boolean isRedundant(String key, String value) {
+        return key.equals(TRANSPORT)
+                ? container.labels().keySet().stream().anyMatch(label -> label.startsWith("scrimp.backend-tls"))
+                : key.equals("loadbalancer.passhostheader") && value.equals("true");
     }
 
     /**
@@ -633,8 +696,8 @@ final class TraefikLabels {
 
     private void refuse(String kind, String name, String key, String value) {
         String advice;
-        if (key.equals("entrypoints")) {
-            advice = "; list the public entry points in docker.entrypoints";
+        if (key.equals(TRANSPORT)) {
+            advice = "; if the container has a self-signed certificate, add the label scrimp.backend-tls.insecure=true";
         } else if (value.endsWith("@internal")) {
             advice = "; give Traefik's own container the label scrimp.enable=false";
         } else {

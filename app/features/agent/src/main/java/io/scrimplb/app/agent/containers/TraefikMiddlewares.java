@@ -1,5 +1,6 @@
 package io.scrimplb.app.agent.containers;
 
+import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.io.IpLiteral;
@@ -23,6 +24,7 @@ final class TraefikMiddlewares {
     private final List<Map<String, String>> rewrites = new ArrayList<>();
     private final List<Map<String, String>> mapped = new ArrayList<>();
     private final TraefikHeaders headers = new TraefikHeaders();
+    private int entryPointProtections;
     private boolean compresses;
     private boolean redirects;
     private boolean permanent;
@@ -77,12 +79,8 @@ final class TraefikMiddlewares {
     void addMapped(List<SettingsLayer.Filter> filters) {
         List<Map<String, String>> pending = new ArrayList<>();
         for (SettingsLayer.Filter filter : filters) {
-            Map<String, String> labels = new HashMap<>();
-            ConfigJson.toJson(filter.written())
-                    .forEachEntry(
-                            (key, value) -> labels.put(key, value.isValueNode() ? value.asText() : value.toString()));
-            pending.add(labels);
-            if (restricts(filter)) {
+            pending.add(labelsOf(filter));
+            if (DockerConfig.restricts(filter)) {
                 protection.addAll(pending);
                 pending.clear();
             }
@@ -90,8 +88,21 @@ final class TraefikMiddlewares {
         mapped.addAll(pending);
     }
 
-    static boolean restricts(SettingsLayer.Filter filter) {
-        return !filter.accessHash().isEmpty() || filter.kind().equals("respond");
+    static Map<String, String> labelsOf(SettingsLayer.Filter filter) {
+        Map<String, String> labels = new HashMap<>();
+        ConfigJson.toJson(filter.written())
+                .forEachEntry((key, value) -> labels.put(key, value.isValueNode() ? value.asText() : value.toString()));
+        return labels;
+    }
+
+    /** Adds the filters of the router's entry point. Call this before adding any middleware. */
+    void addEntryPoint(List<SettingsLayer.Filter> filters) {
+        addMapped(filters);
+        entryPointProtections = protection.size();
+    }
+
+    boolean hasPrivateEntryPoint() {
+        return entryPointProtections > 0;
     }
 
     void assumeRedirect() {
@@ -175,9 +186,9 @@ final class TraefikMiddlewares {
         return options.text("scheme").orElse("").equals("https") ? "" : ".scheme must be https";
     }
 
-    /** Returns whether the router redirects to HTTPS, and has no protection that skipping it would lose. */
+    /** Returns whether the router redirects to HTTPS, and has no protection of its own that skipping it would lose. */
     boolean redirects() {
-        return redirects && protection.isEmpty();
+        return redirects && protection.size() == entryPointProtections;
     }
 
     boolean hasRedirect() {

@@ -32,10 +32,11 @@ class ContainerServiceTest {
                                 Set.of(),
                                 false,
                                 Optional.empty(),
-                                List.of(),
+                                Map.of(),
                                 false,
                                 true,
-                                Map.of()),
+                                Map.of(),
+                                Optional.empty()),
                         Map.of(),
                         true,
                         new TraefikConfirmation())) {

@@ -74,7 +74,16 @@ public final class ScriptedEngine implements AutoCloseable {
     /** Returns the default settings, with additional kinds of labels. */
     static DockerConfig reading(DockerConfig.Labels... kinds) {
         return new DockerConfig(
-                true, Optional.empty(), Set.of(kinds), false, Optional.empty(), List.of(), false, true, Map.of());
+                true,
+                Optional.empty(),
+                Set.of(kinds),
+                false,
+                Optional.empty(),
+                Map.of(),
+                false,
+                true,
+                Map.of(),
+                Optional.empty());
     }
 
     public Path socket() {

@@ -38,7 +38,7 @@ final class TraefikLabelsTest {
     @TempDir
     Path state;
 
-    private static ContainerTable table(TraefikConfirmation confirmation, String... entryPoints) {
+    private static ContainerTable table(TraefikConfirmation confirmation) {
         return new ContainerTable(
                 new DockerConfig(
                         true,
@@ -46,10 +46,11 @@ final class TraefikLabelsTest {
                         Set.of(DockerConfig.Labels.TRAEFIK),
                         false,
                         Optional.of("{name}.test"),
-                        List.of(entryPoints),
+                        Map.of(),
                         false,
                         true,
-                        Map.of()),
+                        Map.of(),
+                        Optional.empty()),
                 confirmation);
     }
 
@@ -160,8 +161,8 @@ final class TraefikLabelsTest {
     }
 
     @Test
-    void onlyTheNamedEntryPointsArePublic() {
-        table = table(new TraefikConfirmation(), "Outside");
+    void onlyTheNamedEntryPointsArePublic() throws Exception {
+        configure("entrypoints: Outside");
         run("web", USER + LAN + "R.a.entrypoints=outside,lan R.b.rule=Host(`b.test`) R.b.entrypoints=websecure");
         run("private", "traefik.enable=true scrimp.enable=true R.c.entrypoints=lan");
         assertThat(routes()).containsExactly(PROTECTED);
@@ -198,7 +199,7 @@ final class TraefikLabelsTest {
         var confirmation = new TraefikConfirmation(state);
         Files.createFile(state.resolve("lock"));
         assertThat(servedAfterStart()).isEmpty();
-        confirmation.confirm();
+        confirmation.confirm(ScriptedEngine.reading());
         assertThat(servedAfterStart()).hasSize(3);
     }
 
@@ -233,8 +234,8 @@ final class TraefikLabelsTest {
 
     @ParameterizedTest
     @CsvSource({"R.b.priority=1", "R.b.tls=false R.b.entrypoints=web"})
-    void aRedirectDoesNotPublishAPrivateRouter(String labels) {
-        table = table(new TraefikConfirmation(), "web");
+    void aRedirectDoesNotPublishAPrivateRouter(String labels) throws Exception {
+        configure("entrypoints: [web]");
         run(
                 "web",
                 RULE + "R.a.entrypoints=lan R.a.tls=true M.r.redirectscheme.scheme=https "
@@ -348,9 +349,13 @@ final class TraefikLabelsTest {
     }
 
     private void load(String text) throws Exception {
+        table = new ContainerTable(parse(text), new TraefikConfirmation());
+    }
+
+    private DockerConfig parse(String text) throws Exception {
         var loading = new Loading.Factory(new ConfigSchema(List.of(new DockerSchema())));
         ScrimpConfig config = loading.text(state, "scrimp.yaml", text).load().config();
-        table = new ContainerTable(DockerConfig.of(config).orElseThrow(), new TraefikConfirmation());
+        return DockerConfig.of(config).orElseThrow();
     }
 
     private String advice() {
@@ -461,6 +466,141 @@ final class TraefikLabelsTest {
 
         assertThat(table.confirmationLines().toString().contains("below *.example.com"))
                 .isEqualTo(used);
+    }
+
+    private static final String ENTRY_POINTS = "entrypoints: {web: [], websecure: [], Home: [{allow: 10.0.0.0/8}],"
+            + " homesec: [{allow: 10.0.0.0/8}], vpn: [{allow: 100.64.0.0/10}]}";
+    private static final String CONSTRAINT =
+            "constraint: {label: traefik.external=true, filters: [{allow: 10.0.0.0/8}]}";
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.entrypoints=homesec                                                          | only from 10.0.0.0/8
+            R.a.entrypoints=home,HomeSec,unknown                                             | only from 10.0.0.0/8
+            R.a.entrypoints=homesec,websecure                                                | open to everybody
+            R.a.entrypoints=web,vpn,homesec                                                  | open to everybody
+            R.a.tls=true                                                                     | open to everybody
+            R.a.entrypoints=homesec R.a.tls=true R.b.rule=Host(`a.test`) R.b.entrypoints=web | only from 10.0.0.0/8
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`) R.b.entrypoints=websecure        | open to everybody
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`,`b.test`) R.b.middlewares=r       | only from 10.0.0.0/8
+            R.a.entrypoints=homesec R.b.rule=Host(`b.test`) R.b.middlewares=r R.b.entrypoints=home | only from 10.0.0.0/8
+            """)
+    void aRouterGetsTheFiltersOfItsMostOpenEntryPoint(String labels, String exposure) throws Exception {
+        configure(ENTRY_POINTS);
+        run("web", RULE + "M.r.redirectscheme.scheme=https " + labels);
+        assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.a.tls=true", "R.a.entrypoints=web,websecure"})
+    void portEightyDoesNotOpenAPrivateHttpsPort(String labels) throws Exception {
+        configure("entrypoints: {web: [], websecure: [{allow: 10.0.0.0/8}]}");
+        run("web", RULE + labels);
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.entrypoints=homesec,vpn                                         | different filters
+            R.a.entrypoints=homesec scrimp.domains=a.test                       | may restrict access
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`) R.b.entrypoints=web | match the same requests
+            R.a.entrypoints=homsec R.b.rule=Host(`a.test`) R.b.entrypoints=web  | "homsec":[{"allow"
+            """)
+    void aDoubtfulEntryPointPublishesNothing(String labels, String words) throws Exception {
+        configure(ENTRY_POINTS);
+        run("web", RULE + labels);
+        assertThat(routes()).isEmpty();
+        assertThat(table.result(now, true).problems())
+                .singleElement()
+                .asString()
+                .contains(words);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "traefik.external=true, open to everybody",
+        "traefik.external=false, only from 10.0.0.0/8",
+        "traefik.external=ture, only from 10.0.0.0/8",
+        "traefik.External=true, only from 10.0.0.0/8",
+        "external=true, only from 10.0.0.0/8"
+    })
+    void onlyTheExactLabelOfTheConstraintMakesAContainerPublic(String label, String exposure) throws Exception {
+        configure(CONSTRAINT);
+        run("web", RULE + label);
+        assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
+    }
+
+    @Test
+    void anImageCannotMarkItselfAsPublic() throws Exception {
+        configure(CONSTRAINT);
+        var image = ScriptedEngine.container("web", "172.17.0.2", 80, "traefik.external=true");
+        var own = ScriptedEngine.container(
+                "web", "172.17.0.2", 80, "traefik.external=true", "traefik.http.routers.a.rule=Host(`a.test`)");
+        table.put(Container.of(own, Set.of()), Image.of(image, Set.of()), now);
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @Test
+    void otherUnknownLabelsAreStillRefused() throws Exception {
+        configure(CONSTRAINT);
+        run("web", RULE + "traefik.external=true traefik.internal=true");
+        assertRefused("{\"constraint\": {\"label\": \"NAME=VALUE\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "constraint: null",
+                "constraint: {label: a=b}",
+                "constraint: {label: a=b, filters: []}",
+                "constraint: {label: a=b, filters: [{compress: true}]}",
+                "constraint: {label: a=b, filters: [{alow: private}]}",
+                "constraint: {label: a, filters: [{allow: private}]}",
+                "constraint: {filters: [{allow: private}]}",
+                "entrypoints: null",
+                "entrypoints: {lan: null}",
+                "entrypoints: {lan: [{allow: null}]}",
+                "entrypoints: {lan: [{allow: private}], LAN: []}"
+            })
+    void anIncompleteSettingForPrivateContainersIsAConfigurationError(String setting) {
+        assertThatThrownBy(() -> configure(setting)).hasMessageContaining("docker." + setting.split(":", -1)[0]);
+    }
+
+    @Test
+    void aConfirmationEndsWithItsConstraint() throws Exception {
+        DockerConfig constrained = parse("docker: {labels: traefik, " + CONSTRAINT + "}");
+        new TraefikConfirmation(state).confirm(constrained);
+        assertThat(new TraefikConfirmation(state).isGiven(constrained)).isTrue();
+        assertThat(servedAfterStart()).isEmpty();
+    }
+
+    @Test
+    void aTransportIsAcceptedWithTheLabelFromItsHint() {
+        String labels = RULE + "traefik.http.services.s.loadbalancer.server.scheme=https"
+                + " traefik.http.services.s.loadbalancer.serversTransport=insecure@file ";
+        run("web", labels);
+        assertRefused("add the label scrimp.backend-tls.insecure=true");
+        run("web", labels + "scrimp.backend-tls.insecure=true");
+        assertThat(routes()).hasSize(1);
+    }
+
+    @Test
+    void theOptionsOfTheOldRedirectToHttpsAreIgnored() {
+        run("web", USER + "M.m.headers.SSLHost=a.test M.m.headers.SSLForceHost=true M.m.headers.SSLRedirect=true");
+        assertThat(routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "secHeaders, headers",
+        "default-headers, headers",
+        "auth-headers, auth",
+        "secured, allow",
+        "lan-headers, allow"
+    })
+    void aMiddlewareFromAFileIsTakenForARestrictionUnlessItsNameRulesThatOut(String name, String filter) {
+        run("web", RULE + "R.a.middlewares=" + name + "@file");
+        assertThat(advice()).contains("@file\": [{\"" + filter + "\"");
     }
 
     @Test
