@@ -53,10 +53,7 @@ final class RegistryFiltersTest {
         assertThat(served()).isEqualTo("[a] AllowSpec");
         assertThat(cluster.routes()).noneMatch(route -> route.endsWith("evil.test / vault"));
         assertThat(cluster.registry.status().applications().get(0).endpoints()).hasSize(1);
-        assertThat(cluster.problems())
-                .singleElement()
-                .asString()
-                .contains("other is left out", "lacks the access filters");
+        assertThat(cluster.problems()).singleElement().asString().contains("other is left out", "was served");
     }
 
     @Test
