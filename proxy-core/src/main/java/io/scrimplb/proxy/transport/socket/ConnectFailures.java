@@ -3,7 +3,6 @@ package io.scrimplb.proxy.transport.socket;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.Errors;
-import io.scrimplb.proxy.transport.Dialer;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -48,7 +47,7 @@ public final class ConnectFailures {
     private static final int ECONNREFUSED = 111;
     private static final int EHOSTUNREACH = 113;
 
-    /** Signals that {@link Dialer} has refused to connect to an admin address. */
+    /** Signals that a connection was not attempted, because its target is an admin address. */
     public static final class AdminAddressException extends ConnectException {
         private static final long serialVersionUID = 1L;
 
