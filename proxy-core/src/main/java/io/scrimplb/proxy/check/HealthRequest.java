@@ -9,7 +9,7 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.RequestWriter;
-import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.ConnectionSpec;
@@ -115,7 +115,7 @@ public final class HealthRequest {
             head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
             deadline = loop.executor()
                     .schedule(this::late, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
-            call = new HealthCall(this, ParsedRequest.copyOf(head, client, site().secure()), loop.executor(), api);
+            call = new HealthCall(this, FilteredRequest.copyOf(head, client, site().secure()), loop.executor(), api);
             call.onClose(this::end);
             call.start(responder);
         }

@@ -3,7 +3,6 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.filter.ConditionResults;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.SharedServer;
@@ -102,7 +101,7 @@ final class DestinationCheck {
             Route route,
             RouteTable routes,
             Supplier<Snapshot> latestSnapshot,
-            ParsedRequest request,
+            FilteredRequest request,
             RequestPath path,
             @Nullable String rewrittenHost) {
         this.rewrittenHost = rewrittenHost;
@@ -180,7 +179,7 @@ final class DestinationCheck {
             Route route,
             RouteTable routes,
             Supplier<Snapshot> latestSnapshot,
-            ParsedRequest request,
+            FilteredRequest request,
             @Nullable RewrittenTarget target) {
         FilterChain own = route.filters();
         RequestPath rewritten = target == null ? null : target.path();
@@ -361,8 +360,7 @@ final class DestinationCheck {
         }
 
         @Override
-        public @Nullable LocalReply apply(FilteredRequest filtered) {
-            ParsedRequest request = ParsedRequest.of(filtered);
+        public @Nullable LocalReply apply(FilteredRequest request) {
             RequestHead head = request.head();
             Upstream upstream = route.upstream();
             // Wait for an endpoint, unless a parent load balancer can retry the request elsewhere. Only requests
@@ -381,7 +379,7 @@ final class DestinationCheck {
                             PATH_QUERY_TIMEOUT.plus(upstream.limits().maxWait()),
                             0),
                     head.text(0, head.methodEnd),
-                    answer -> resumed -> allow(answer, ParsedRequest.of(resumed)));
+                    answer -> resumed -> allow(answer, resumed));
             return null;
         }
 
@@ -389,7 +387,7 @@ final class DestinationCheck {
          * Returns the headers to send when asking the endpoint which path it would serve. The client's headers are
          * included, because a rewrite may depend on them.
          */
-        private List<HttpHeader> headers(ParsedRequest request) {
+        private List<HttpHeader> headers(FilteredRequest request) {
             RequestHead head = request.head();
             List<HttpHeader> sent =
                     head.lines.toList(line -> HeaderField.isForwarded(head.lines.kind[line], request.trusted()));
@@ -405,7 +403,7 @@ final class DestinationCheck {
             return headers;
         }
 
-        private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
+        private @Nullable LocalReply allow(LocalReply answer, FilteredRequest request) {
             if (answer.cause() == ErrorCause.NO_ENDPOINT) {
                 // The file query found no endpoint in time. Fail the client's request now, or it would go through the
                 // same wait again.
@@ -441,7 +439,7 @@ final class DestinationCheck {
             String substitute = route.upstream().levelsBelow() > 0
                     ? "if a child load balancer rewrites the request, the filters for the rewritten path"
                     : "if an index or fallback file is served, the filters for that file";
-            ParsedRequest.of(request).explain(() -> substitute + " apply too");
+            request.explain(() -> substitute + " apply too");
             return null;
         }
     }

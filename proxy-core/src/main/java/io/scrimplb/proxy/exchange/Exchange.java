@@ -7,8 +7,8 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.ResponsePipeline.Step;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.LogFilter;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
@@ -415,7 +415,7 @@ public final class Exchange {
         boolean secure = isFromLoadBalancer()
                 ? ForwardedClient.usedHttps(head)
                 : client().peer().secure();
-        return ParsedRequest.copyOf(head, accounting.clientAddress(), secure);
+        return FilteredRequest.copyOf(head, accounting.clientAddress(), secure);
     }
 
     // ---- Finding an endpoint

@@ -2,9 +2,9 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.HttpsRedirectFilter;
 import io.scrimplb.proxy.filter.LogFilter;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.ResponseStage;
@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a request through the listener's filters, finds its route, and then runs the route's filters. Each event loop
  * has its own instance. Not thread-safe.
  */
-final class FilterRunner extends ParsedRequest {
+final class FilterRunner extends FilteredRequest {
     private static final String TOO_LATE = "a FilteredRequest was used after its filter returned";
 
     private final ExchangeResources resources;

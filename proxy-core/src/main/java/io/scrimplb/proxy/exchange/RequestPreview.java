@@ -3,9 +3,9 @@ package io.scrimplb.proxy.exchange;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.HttpsRedirectFilter;
 import io.scrimplb.proxy.filter.LogFilter;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.ResponseStage;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Simulates the routing and filtering of a hypothetical request. It follows the same steps as {@link FilterRunner}, but
  * updates no counters. It may be used on any thread, but is not thread-safe.
  */
-public final class RequestPreview extends ParsedRequest {
+public final class RequestPreview extends FilteredRequest {
     private final Snapshot snapshot;
     private final ListenerHandle listener;
     private final RequestHead head;

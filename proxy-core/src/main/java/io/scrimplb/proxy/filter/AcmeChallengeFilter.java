@@ -26,7 +26,7 @@ public final class AcmeChallengeFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        RequestHead head = ParsedRequest.of(request).head();
+        RequestHead head = request.head();
         if (!head.methodIs("GET") && !head.methodIs("HEAD")) {
             return null;
         }

@@ -31,7 +31,7 @@ public record BodyLimitFilter(long bytes) implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        if (ParsedRequest.of(request).head().lines.contentLength > bytes) {
+        if (request.head().lines.contentLength > bytes) {
             return LocalReply.BODY_TOO_LARGE;
         }
         request.limitBody(bytes);

@@ -42,8 +42,7 @@ final class ClientCertificateFilter implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         if (request.fromParent()) {
             return BELOW_PARENT;
         }
@@ -77,7 +76,7 @@ final class ClientCertificateFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        ParsedRequest.of(request).explain(() -> "allows only clients with a trusted certificate");
+        request.explain(() -> "allows only clients with a trusted certificate");
         return request.secure() ? null : CLEAR_TEXT;
     }
 }

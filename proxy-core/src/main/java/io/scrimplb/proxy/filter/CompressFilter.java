@@ -15,6 +15,6 @@ record CompressFilter(CompressSpec spec) implements ResponseFilter {
 
     @Override
     public void prepareResponse(FilteredRequest request) {
-        ParsedRequest.of(request).compress(spec);
+        request.compress(spec);
     }
 }

@@ -10,15 +10,15 @@ import java.util.Map;
  * <p>An instance is not counted in the memory budget, so it must not be kept while the request waits.
  */
 public final class ConditionResults {
-    private final ParsedRequest request;
+    private final FilteredRequest request;
     private final Map<ConditionMatcher, Boolean> matches = new IdentityHashMap<>(2);
     private final Map<ConditionalFilter, Boolean> applied = new IdentityHashMap<>(2);
 
-    public ConditionResults(ParsedRequest request) {
+    public ConditionResults(FilteredRequest request) {
         this.request = request;
     }
 
-    public ParsedRequest request() {
+    public FilteredRequest request() {
         return request;
     }
 

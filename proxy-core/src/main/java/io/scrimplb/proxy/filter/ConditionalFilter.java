@@ -156,29 +156,29 @@ final class ConditionalFilter implements PathMatchingFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        RequestFilter action = evaluate(ParsedRequest.of(request)).action;
+        RequestFilter action = evaluate(request).action;
         if (action == null && filter instanceof HeadersFilter headers) {
-            headers.removeForgedUser(ParsedRequest.of(request).requestEdits());
+            headers.removeForgedUser(request.requestEdits());
         }
         return action == null ? null : action.apply(request);
     }
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
-        Verdict verdict = evaluate(ParsedRequest.of(request));
-        ParsedRequest.of(request).explain(verdict::toString);
+        Verdict verdict = evaluate(request);
+        request.explain(verdict::toString);
         return verdict.action == null ? null : verdict.action.preview(request);
     }
 
     @Override
     public void prepareResponse(FilteredRequest request) {
-        if (isAppliedTo(ParsedRequest.of(request))) {
+        if (isAppliedTo(request)) {
             filter.prepareResponse(request);
         }
     }
 
     /** Returns whether the filter's conditions match the original request, before any rewrite. */
-    boolean isAppliedTo(ParsedRequest request) {
+    boolean isAppliedTo(FilteredRequest request) {
         return evaluate(request).equals(applies);
     }
 
@@ -239,7 +239,7 @@ final class ConditionalFilter implements PathMatchingFilter {
                 : null;
     }
 
-    private Verdict evaluate(ParsedRequest request) {
+    private Verdict evaluate(FilteredRequest request) {
         RequestHead head = request.head();
         return evaluate(head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
     }

@@ -53,10 +53,9 @@ public record ErrorPagesFilter(List<Page> pages, boolean replacesOwn) implements
 
     @Override
     public void prepareResponse(FilteredRequest request) {
-        ParsedRequest parsed = ParsedRequest.of(request);
-        parsed.useErrorPages(this);
-        if (!parsed.head().prefersJson()) {
-            boolean includingOwn = replacesOwn && parsed.head().asksForHtml();
+        request.useErrorPages(this);
+        if (!request.head().prefersJson()) {
+            boolean includingOwn = replacesOwn && request.head().asksForHtml();
             request.addStage(response -> replaceError(response, includingOwn));
         }
     }

@@ -494,7 +494,7 @@ public final class FilterChain {
      *
      * @return a filter's reply, such as a redirect, or null if there is none
      */
-    public @Nullable LocalReply applyRewrites(ParsedRequest request) {
+    public @Nullable LocalReply applyRewrites(FilteredRequest request) {
         for (RequestFilter candidate : filters) {
             LocalReply reply = unconditional(candidate) instanceof RewriteFilter ? candidate.apply(request) : null;
             if (reply != null) {

@@ -34,8 +34,8 @@ final class HeadersFilter implements RequestFilter {
     /** The headers in which clients send credentials, which applications verify themselves. */
     private static final List<String> CREDENTIALS = List.of("authorization", "cookie");
 
-    private final List<Change> request;
-    private final List<Change> response;
+    private final List<Change> requestChanges;
+    private final List<Change> responseChanges;
     private final boolean hasPlaceholders;
     private final boolean needsUser;
 
@@ -90,21 +90,23 @@ final class HeadersFilter implements RequestFilter {
         for (StatusRange range : spec.statuses()) {
             statuses.set(range.from(), range.to() + 1);
         }
-        request = compile(spec.request(), new BitSet());
-        for (Change change : request) {
+        requestChanges = compile(spec.request(), new BitSet());
+        for (Change change : requestChanges) {
             if (change.namesUser() && !removes(change.name)) {
                 throw new IllegalArgumentException("a client could forge the user in " + change.name
                         + ", because 'add' keeps the client's value; use 'set' instead");
             }
         }
-        response = compile(spec.response(), statuses);
-        needsUser = Stream.concat(request.stream(), response.stream()).anyMatch(Change::needsUser);
-        hasPlaceholders =
-                Stream.concat(request.stream(), response.stream()).anyMatch(change -> change.template != null);
+        responseChanges = compile(spec.response(), statuses);
+        needsUser =
+                Stream.concat(requestChanges.stream(), responseChanges.stream()).anyMatch(Change::needsUser);
+        hasPlaceholders = Stream.concat(requestChanges.stream(), responseChanges.stream())
+                .anyMatch(change -> change.template != null);
     }
 
     private boolean removes(String requestHeader) {
-        return request.stream().anyMatch(change -> change.replaces && change.name.equalsIgnoreCase(requestHeader));
+        return requestChanges.stream()
+                .anyMatch(change -> change.replaces && change.name.equalsIgnoreCase(requestHeader));
     }
 
     private static List<Change> compile(HeaderEditSpec spec, BitSet statuses) {
@@ -141,23 +143,21 @@ final class HeadersFilter implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest passing = ParsedRequest.of(filtered);
-        InetAddress client = hasPlaceholders ? passing.client() : null;
+    public @Nullable LocalReply apply(FilteredRequest request) {
+        InetAddress client = hasPlaceholders ? request.client() : null;
         if (needsUser) {
-            passing.afterFilters(this::insertUser);
+            request.afterFilters(this::insertUser);
         }
-        boolean fits = put(response, passing.head(), client, passing.responseEdits())
-                && put(request, passing.head(), client, passing.requestEdits());
+        boolean fits = put(responseChanges, request.head(), client, request.responseEdits())
+                && put(requestChanges, request.head(), client, request.requestEdits());
         return fits ? null : LocalReply.TARGET_TOO_LONG;
     }
 
     @Override
-    public void prepareResponse(FilteredRequest filtered) {
-        ParsedRequest answered = ParsedRequest.of(filtered);
-        put(response, answered.head(), answered.client(), answered.responseEdits());
+    public void prepareResponse(FilteredRequest request) {
+        put(responseChanges, request.head(), request.client(), request.responseEdits());
         if (needsUser) {
-            answered.afterFilters(this::insertUser);
+            request.afterFilters(this::insertUser);
         }
     }
 
@@ -166,27 +166,26 @@ final class HeadersFilter implements RequestFilter {
      * the application trusts those headers on every path.
      */
     void removeForgedUser(HeaderEdits requestEdits) {
-        for (int i = 0; needsUser && i < request.size(); i++) {
-            if (request.get(i).namesUser()) {
-                requestEdits.putFirst(HeaderEdit.remove(request.get(i).name));
+        for (int i = 0; needsUser && i < requestChanges.size(); i++) {
+            if (requestChanges.get(i).namesUser()) {
+                requestEdits.putFirst(HeaderEdit.remove(requestChanges.get(i).name));
             }
         }
     }
 
     /** Completes the values that contain {@code {user}}. Without a user, those headers are omitted. */
-    private @Nullable LocalReply insertUser(FilteredRequest filtered) {
-        ParsedRequest parsed = ParsedRequest.of(filtered);
-        String user = parsed.user();
+    private @Nullable LocalReply insertUser(FilteredRequest request) {
+        String user = request.user();
         boolean fits = user.isEmpty()
-                || (insertUser(response, parsed, user, parsed.responseEdits())
-                        && insertUser(request, parsed, user, parsed.requestEdits()));
+                || (insertUser(responseChanges, request, user, request.responseEdits())
+                        && insertUser(requestChanges, request, user, request.requestEdits()));
         return fits ? null : LocalReply.TARGET_TOO_LONG;
     }
 
-    private static boolean insertUser(List<Change> changes, ParsedRequest parsed, String user, HeaderEdits to) {
+    private static boolean insertUser(List<Change> changes, FilteredRequest request, String user, HeaderEdits to) {
         for (Change change : changes) {
             if (change.needsUser()) {
-                HeaderEdit edit = change.expand(parsed.head(), parsed.client(), user, to);
+                HeaderEdit edit = change.expand(request.head(), request.client(), user, to);
                 if (edit == null) {
                     return false;
                 }
@@ -197,7 +196,7 @@ final class HeadersFilter implements RequestFilter {
     }
 
     void editRequest(RequestHead head, InetAddress client, HeaderEdits edits) {
-        put(request, head, client, edits);
+        put(requestChanges, head, client, edits);
     }
 
     private static boolean put(List<Change> changes, RequestHead head, @Nullable InetAddress client, HeaderEdits to) {

@@ -42,8 +42,7 @@ public final class HttpsRedirectFilter implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         Kind kind = request.isHttps() ? Kind.NONE : request.httpsRedirect();
         return kind == Kind.NONE || (kind == Kind.UNROUTED && !redirectsUnrouted)
                 ? null

@@ -27,8 +27,7 @@ public final class MisdirectedFilter implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         RequestHead head = request.head();
         if (head.absoluteTarget && !request.trusted() && head.httpsTarget != request.secure()) {
             return LocalReply.MISDIRECTED;

@@ -62,8 +62,7 @@ final class Preflight implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         if (request.rewrite().markPreflight()) {
             request.explain(
                     () -> "the query is not sent to the application, and the client receives only the status and the"

@@ -29,16 +29,14 @@ final class RateLimitFilter implements RequestFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         // Skip requests from a parent load balancer. The topmost load balancer applies the limit, because only it sees
         // all of a client's requests.
         return request.fromParent() ? null : reply(limit.take(client(request), request.nowNanos()));
     }
 
     @Override
-    public @Nullable LocalReply preview(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply preview(FilteredRequest request) {
         return reply(limit.peek(client(request), request.nowNanos()));
     }
 
@@ -50,7 +48,7 @@ final class RateLimitFilter implements RequestFilter {
         return new LocalReply(429, ErrorCause.RATE_LIMIT, "too many requests - please slow down", seconds);
     }
 
-    private long client(ParsedRequest request) {
+    private long client(FilteredRequest request) {
         if (!header.isEmpty()) {
             RequestHead head = request.head();
             for (int i = 0; i < head.lines.count; i++) {

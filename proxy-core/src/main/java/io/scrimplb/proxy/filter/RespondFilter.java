@@ -39,16 +39,14 @@ final class RespondFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        RequestHead head = ParsedRequest.of(request).head();
+        RequestHead head = request.head();
         if (RequestPath.isWithin(head.path().decoded(), AcmeChallengeFilter.PATH, false)) {
             return NO_CHALLENGE;
         }
         if (location == null) {
             return reply;
         }
-        String user = location.needsUser()
-                ? RequestPath.encode(ParsedRequest.of(request).user(), "")
-                : "";
+        String user = location.needsUser() ? RequestPath.encode(request.user(), "") : "";
         if (location.needsUser() && user.isEmpty()) {
             // Without a name, /{user}/{path} would begin with "//" and lead to a host of the client's choice.
             return NO_USER;

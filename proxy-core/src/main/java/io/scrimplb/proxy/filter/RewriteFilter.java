@@ -105,8 +105,7 @@ final class RewriteFilter implements PathMatchingFilter {
     }
 
     @Override
-    public @Nullable LocalReply apply(FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply apply(FilteredRequest request) {
         RequestHead head = request.head();
         RewrittenTarget target = request.rewrite();
         if (!host.isEmpty() && target.host(host)) {
@@ -128,7 +127,7 @@ final class RewriteFilter implements PathMatchingFilter {
         return null;
     }
 
-    private @Nullable LocalReply replacePrefix(ParsedRequest request, RewrittenTarget target) {
+    private @Nullable LocalReply replacePrefix(FilteredRequest request, RewrittenTarget target) {
         RequestHead head = request.head();
         RequestPath asked = head.path();
         String prefix = prefixOf(asked.decoded());

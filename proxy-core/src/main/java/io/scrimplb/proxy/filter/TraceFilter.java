@@ -30,7 +30,7 @@ public record TraceFilter() implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        if (!isTraced(ParsedRequest.of(request).head())) {
+        if (!isTraced(request.head())) {
             request.editRequest(HeaderEdit.set(TRACE_PARENT, next()));
             // We have started a new trace, so the client's tracestate header no longer applies.
             request.editRequest(NO_STATE);

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.filter.AcmeChallengeFilter;
-import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.http.LocalReply;
 import java.net.InetAddress;
 import java.util.function.Predicate;
@@ -55,7 +55,7 @@ public final class BannedClients {
      *
      * @param forwarded the client address reported by a trusted proxy, or null if the peer is the client
      */
-    public @Nullable LocalReply reply(ParsedRequest request, @Nullable InetAddress forwarded, InetAddress peer) {
+    public @Nullable LocalReply reply(FilteredRequest request, @Nullable InetAddress forwarded, InetAddress peer) {
         if (list == null) {
             return null;
         }

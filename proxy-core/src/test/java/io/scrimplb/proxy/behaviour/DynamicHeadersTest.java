@@ -4,7 +4,6 @@ import static io.scrimplb.proxy.behaviour.ConditionTest.when;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.partners.HttpEndpoint;
@@ -42,7 +41,7 @@ class DynamicHeadersTest {
 
     static FilterSpec login(String name) {
         return (RequestFilter) request -> {
-            ParsedRequest.of(request).setUser("Basic", name);
+            request.setUser("Basic", name);
             return null;
         };
     }

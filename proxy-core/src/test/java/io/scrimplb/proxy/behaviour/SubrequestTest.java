@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.filter.Subrequest;
@@ -86,8 +85,7 @@ class SubrequestTest {
                     true,
                     timeout,
                     MAX_BODY_BYTES);
-            ParsedRequest.of(request)
-                    .ask(question, answer -> resumed -> LocalReply.of(200, "text/plain", summary(answer)));
+            request.ask(question, answer -> resumed -> LocalReply.of(200, "text/plain", summary(answer)));
             return null;
         };
         return serve(
@@ -150,7 +148,7 @@ class SubrequestTest {
             var host = new HttpHeader("Host", "a");
             sent.add(new WeakReference<>(host));
             var question = new Subrequest("service", "/", List.of(host), true, Duration.ofHours(1), MAX_BODY_BYTES);
-            ParsedRequest.of(request).ask(question, answer -> resumed -> answer);
+            request.ask(question, answer -> resumed -> answer);
             return null;
         };
         try (ServerSocket silent = new ServerSocket(0, 1, HERE)) {

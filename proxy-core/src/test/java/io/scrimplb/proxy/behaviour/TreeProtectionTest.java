@@ -9,7 +9,6 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ChildRewrites;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.health.Hold;
 import io.scrimplb.proxy.http.ScriptContext;
@@ -225,7 +224,7 @@ class TreeProtectionTest {
     @Test
     void aScriptBehindAChildLearnsWhatBothLoadBalancersKnowAndNothingThatTheClientClaims() throws IOException {
         RequestFilter login = request -> {
-            ParsedRequest.of(request).setUser("Basic", "anna b%41");
+            request.setUser("Basic", "anna b%41");
             return null;
         };
         runsScripts = true;

@@ -3,7 +3,6 @@ package io.scrimplb.app.access.auth;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.HeaderEdit;
@@ -49,7 +48,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         if (spec.cookies().contains(LoginConfig.OWN_COOKIE)) {
-            ParsedRequest.of(request).responseEdits().reserveCookies(LoginConfig.OWN_COOKIES);
+            request.responseEdits().reserveCookies(LoginConfig.OWN_COOKIES);
         }
         Answering own = answering(request);
         if (own != null) {
@@ -65,9 +64,8 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         if (own == null) {
             remove(request);
         } else {
-            ParsedRequest.of(request)
-                    .explain(() ->
-                            "this path is handled by the login " + own.config().name());
+            request.explain(
+                    () -> "this path is handled by the login " + own.config().name());
             var unused = request.suspend(() -> {});
         }
         return null;
@@ -77,7 +75,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         if (answering.isEmpty()) {
             return null;
         }
-        String path = ParsedRequest.of(request).head().path().decodedText();
+        String path = request.head().path().decodedText();
         for (Answering candidate : answering) {
             if (isWithin(path, candidate.paths())) {
                 return candidate;
@@ -99,7 +97,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         for (int i = 0; i < forged.size(); i++) {
             request.editRequest(forged.get(i));
         }
-        RequestHead head = ParsedRequest.of(request).head();
+        RequestHead head = request.head();
         String kept = spec.cookies().isEmpty() ? null : without(head.values(COOKIE), spec.cookies());
         if (kept != null) {
             request.editRequest(kept.isEmpty() ? NO_COOKIES : HeaderEdit.set("Cookie", kept));

@@ -7,7 +7,6 @@ import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HttpHeader;
@@ -103,8 +102,7 @@ final class ForwardLogin implements Login {
     }
 
     @Override
-    public @Nullable LocalReply check(AuthSpec rule, FilteredRequest filtered) {
-        ParsedRequest request = ParsedRequest.of(filtered);
+    public @Nullable LocalReply check(AuthSpec rule, FilteredRequest request) {
         if (request.head().path().mayLoseSegments()) {
             return DOT_SEGMENT;
         }
@@ -151,7 +149,7 @@ final class ForwardLogin implements Login {
         }
         // A ForwardRequest copies all the headers, and the memory budget does not count that copy. We therefore build
         // it again here, rather than keep it while waiting for the auth service.
-        ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
+        ForwardRequest asked = ForwardRequest.of(request);
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
             return new LocalReply(302, null, "", cookies, ByteBuffer.allocate(0))
@@ -177,7 +175,7 @@ final class ForwardLogin implements Login {
                 }
             }
         }
-        ParsedRequest.of(request).setUser("Forward", userName(answered));
+        request.setUser("Forward", userName(answered));
     }
 
     /** Returns the value of the configured header that names the user, or an empty string if there is none. */
@@ -202,7 +200,7 @@ final class ForwardLogin implements Login {
         }
         // Response stages run in the order of registration. Register URL rewriting first, so that it cannot alter the
         // cookies added below.
-        var unused = ParsedRequest.of(request).rewrite();
+        var unused = request.rewrite();
         request.addStage(response -> {
             cookies.forEach(cookie -> response.edit(HeaderEdit.add(SET_COOKIE, cookie.value())));
             response.edit(HeaderEdit.set("Cache-Control", "no-store"));

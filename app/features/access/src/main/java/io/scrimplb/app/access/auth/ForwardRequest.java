@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.model.application.LoginConfig;
-import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestHead;
@@ -52,7 +52,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
     private static final Pattern HEALTH_CHECKER =
             Pattern.compile("(?i)GoogleHC/|kube-probe/|ELB-HealthChecker/|scrimp-health-check");
 
-    static ForwardRequest of(ParsedRequest request) {
+    static ForwardRequest of(FilteredRequest request) {
         RequestHead head = request.head();
         String port = head.text(head.hostEnd, head.authorityEnd);
         String target = head.text(head.pathStart, head.targetEnd);

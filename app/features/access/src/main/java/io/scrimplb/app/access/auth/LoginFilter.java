@@ -3,7 +3,6 @@ package io.scrimplb.app.access.auth;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
@@ -35,13 +34,12 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         if (!covers(config, request)) {
             return UNUSABLE;
         }
-        ParsedRequest.of(request)
-                .explain(() -> "continues only if the login " + config.name() + " authenticates the user");
+        request.explain(() -> "continues only if the login " + config.name() + " authenticates the user");
         return null;
     }
 
     static boolean covers(LoginConfig config, FilteredRequest request) {
-        RequestHead head = ParsedRequest.of(request).head();
+        RequestHead head = request.head();
         return config.covers(head.host().toLowerCase(Locale.ROOT));
     }
 

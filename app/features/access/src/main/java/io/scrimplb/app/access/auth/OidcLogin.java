@@ -17,7 +17,6 @@ import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
@@ -96,8 +95,7 @@ final class OidcLogin implements Login {
             for (int i = 0; i < known.headers().size(); i++) {
                 request.editRequest(known.headers().get(i));
             }
-            ParsedRequest.of(request)
-                    .setUser("OIDC", RequestPath.bytesOf(known.session().user().id()));
+            request.setUser("OIDC", RequestPath.bytesOf(known.session().user().id()));
             return null;
         }
         if (known != null && !known.session().mayLackGroupOf(rule)) {

@@ -2,7 +2,6 @@ package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.HeaderEdit;
@@ -97,7 +96,7 @@ final class PasswordFilter implements RequestFilter {
     }
 
     private static @Nullable BasicCredentials credentials(FilteredRequest request) {
-        List<String> values = ParsedRequest.of(request).head().values(BasicCredentials.HEADER);
+        List<String> values = request.head().values(BasicCredentials.HEADER);
         return values.size() == 1 ? BasicCredentials.parse(values.get(0)) : null;
     }
 
@@ -106,7 +105,7 @@ final class PasswordFilter implements RequestFilter {
             request.editRequest(AuthGuard.NO_PASSWORD);
         }
         request.editRequest(user.header);
-        ParsedRequest.of(request).setUser("Basic", user.name);
+        request.setUser("Basic", user.name);
         return null;
     }
 
@@ -146,8 +145,7 @@ final class PasswordFilter implements RequestFilter {
         if (credentials(request) == null) {
             return unauthorized;
         }
-        ParsedRequest.of(request)
-                .explain(() -> "continues only if the password is correct (this preview assumes that it is)");
+        request.explain(() -> "continues only if the password is correct (this preview assumes that it is)");
         return null;
     }
 

@@ -1,7 +1,6 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import io.scrimplb.proxy.filter.FilteredRequest;
-import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.RequestHead;
 import java.net.URLDecoder;
@@ -38,8 +37,8 @@ public final class BrowserRequest {
     private final boolean secure;
     private final String host;
 
-    public BrowserRequest(FilteredRequest filtered) {
-        this(ParsedRequest.of(filtered).head(), ParsedRequest.of(filtered).isHttps());
+    public BrowserRequest(FilteredRequest request) {
+        this(request.head(), request.isHttps());
     }
 
     BrowserRequest(RequestHead head, boolean secure) {
