@@ -1,6 +1,7 @@
 package io.scrimplb.membership;
 
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -47,10 +48,10 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
             boolean error,
             @Json.SkipInvalid Map<String, String> arguments) {
         public Entry {
-            code = printable(code, MAX_CODE_CHARS);
-            kind = printable(kind, MAX_NAME_CHARS);
-            name = printable(name, MAX_NAME_CHARS);
-            endpoint = printable(endpoint, MAX_NAME_CHARS);
+            code = abridged(code, MAX_CODE_CHARS);
+            kind = abridged(kind, MAX_NAME_CHARS);
+            name = abridged(name, MAX_NAME_CHARS);
+            endpoint = abridged(endpoint, MAX_NAME_CHARS);
             arguments = limited(arguments);
         }
 
@@ -68,8 +69,8 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
             int room = MAX_ARGUMENT_CHARS;
             int remaining = shortestFirst.size();
             for (Map.Entry<String, String> argument : shortestFirst) {
-                String parameter = printable(argument.getKey(), MAX_CODE_CHARS);
-                String value = printable(argument.getValue(), room / remaining-- - parameter.length());
+                String parameter = abridged(argument.getKey(), MAX_CODE_CHARS);
+                String value = abridged(argument.getValue(), room / remaining-- - parameter.length());
                 room -= parameter.length() + value.length();
                 kept.put(parameter, value);
             }
@@ -83,21 +84,18 @@ public record MemberProblems(List<Entry> problems, Map<Integer, String> targets,
                 .entrySet().stream()
                         .limit(MAX_TARGETS)
                         .collect(Collectors.toUnmodifiableMap(
-                                Map.Entry::getKey, argument -> printable(argument.getValue(), MAX_NAME_CHARS)));
+                                Map.Entry::getKey, argument -> abridged(argument.getValue(), MAX_NAME_CHARS)));
     }
 
     /**
      * Replaces unprintable characters and shortens the text to the given length. Characters are removed from the
      * middle, because an error message usually ends with its reason.
      */
-    private static String printable(String text, int chars) {
+    private static String abridged(String text, int chars) {
         String cut = text.length() > chars
                 ? text.substring(0, chars / 2) + "…" + text.substring(text.length() - chars / 2 + 1)
                 : text;
-        StringBuilder safe = new StringBuilder(cut.length());
-        cut.chars()
-                .forEach(
-                        c -> safe.append((c >= ' ' && c <= '~') || c == '…' || Character.isLetter(c) ? (char) c : '?'));
-        return safe.toString();
+        return UntrustedText.printable(
+                cut, c -> c <= '~' || c == '…' || (Character.isBmpCodePoint(c) && Character.isLetter(c)));
     }
 }

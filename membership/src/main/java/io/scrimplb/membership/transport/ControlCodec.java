@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -29,7 +30,7 @@ final class ControlCodec {
     private static final int STRING_CHARS = 6 * 1024;
     private static final int FIELD_NAME_CHARS = 64;
     private static final int NUMBER_CHARS = 24;
-    private static final int DETAIL_CHARS = 300;
+    static final int DETAIL_CHARS = 300;
     private static final int REASON_CHARS = 256;
 
     private static final ObjectReader JSON = Json.reader(StreamReadConstraints.builder()
@@ -84,12 +85,6 @@ final class ControlCodec {
         return message;
     }
 
-    /** Makes text from another member safe for one line in a log. */
-    static String printable(String text) {
-        String cut = text.length() > DETAIL_CHARS ? text.substring(0, DETAIL_CHARS) + "…" : text;
-        return cut.replaceAll("[^\\x20-\\x7e…]", "?");
-    }
-
     /** The wire form of a refusal. A newer member may send reasons that this version does not know. */
     private record Refusal(
             String reason, @JsonInclude(NON_DEFAULT) String detail) {
@@ -102,7 +97,8 @@ final class ControlCodec {
         ControlMessage toMessage() {
             Optional<RefusalReason> known = RefusalReason.of(reason);
             return new ControlMessage.Refused(
-                    known.orElse(RefusalReason.NOT_GRANTED), printable(known.isPresent() ? detail : reason));
+                    known.orElse(RefusalReason.NOT_GRANTED),
+                    UntrustedText.excerpt(known.isPresent() ? detail : reason, DETAIL_CHARS));
         }
     }
 

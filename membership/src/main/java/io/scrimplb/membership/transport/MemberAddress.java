@@ -1,7 +1,7 @@
 package io.scrimplb.membership.transport;
 
 import io.scrimplb.io.IpLiteral;
-import io.scrimplb.io.VisibleCharacters;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
@@ -122,14 +122,12 @@ public final class MemberAddress {
     private static String cut(String name) {
         StringBuilder cut = new StringBuilder();
         int bytes = 0;
-        for (int i = 0; i < name.length(); i += Character.charCount(name.codePointAt(i))) {
-            int point = name.codePointAt(i);
-            int safe = VisibleCharacters.contains(point) ? point : '?';
-            bytes += new String(Character.toChars(safe)).getBytes(StandardCharsets.UTF_8).length;
+        for (int point : UntrustedText.printable(name).codePoints().toArray()) {
+            bytes += Character.toString(point).getBytes(StandardCharsets.UTF_8).length;
             if (bytes > NAME_BYTES) {
                 break;
             }
-            cut.appendCodePoint(safe);
+            cut.appendCodePoint(point);
         }
         return cut.toString();
     }

@@ -4,6 +4,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.TrustException;
@@ -193,7 +194,7 @@ final class TlsHandshakes implements AutoCloseable {
         Throwable cause = failure;
         for (int i = 0; cause != null && i < MAX_CAUSES; i++) {
             if (cause instanceof TrustException) {
-                return ControlCodec.printable(String.valueOf(cause.getMessage()));
+                return UntrustedText.excerpt(String.valueOf(cause.getMessage()), ControlCodec.DETAIL_CHARS);
             }
             if (cause instanceof NotSslRecordException) {
                 return "not TLS";

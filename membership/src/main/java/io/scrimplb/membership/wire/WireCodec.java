@@ -9,6 +9,7 @@ import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonErrorText;
 import io.scrimplb.io.JsonLimits;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.MemberDocument;
@@ -83,7 +84,7 @@ public final class WireCodec {
         try {
             json = JSON.readTree(bytes, offset, length);
         } catch (JsonProcessingException e) {
-            return new DecodedMessage.Malformed(WireLimits.printable("it is not JSON: " + JsonErrorText.text(e), 65));
+            return new DecodedMessage.Malformed(UntrustedText.excerpt("it is not JSON: " + JsonErrorText.text(e), 65));
         } catch (IOException e) {
             return new DecodedMessage.Malformed("it is not JSON");
         }

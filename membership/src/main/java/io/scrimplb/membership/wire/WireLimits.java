@@ -37,14 +37,4 @@ public final class WireLimits {
             throw new IllegalArgumentException(reason);
         }
     }
-
-    /**
-     * Makes an untrusted string safe for one line in a log.
-     *
-     * @param chars maximum length of the result
-     */
-    static String printable(String text, int chars) {
-        String cut = text.length() > chars ? text.substring(0, chars - 1) + "…" : text;
-        return cut.replaceAll("[^\\x20-\\x7e…]", "?");
-    }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.membership.wire;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
@@ -78,7 +79,7 @@ public sealed interface WireMessage {
             boolean fit = problems.size() <= WireLimits.REPORT_LINES;
             List<String> lines = new ArrayList<>();
             for (String problem : fit ? problems : problems.subList(0, WireLimits.REPORT_LINES - 1)) {
-                lines.add(WireLimits.printable(problem, WireLimits.REPORT_CHARS));
+                lines.add(UntrustedText.excerpt(problem, WireLimits.REPORT_CHARS));
             }
             if (!fit) {
                 lines.add("and " + (problems.size() - lines.size()) + " more; the load balancer's status shows them");
@@ -102,9 +103,8 @@ public sealed interface WireMessage {
     record Progress(@JsonUnwrapped DrainProgress progress) implements WireMessage {
         public Progress {
             // Sanitize the names, because they are shown in a terminal.
-            progress = progress.with(progress.unreachable().stream()
-                    .map(name -> name.replaceAll("[^ -~]", "?"))
-                    .toList());
+            progress = progress.with(
+                    progress.unreachable().stream().map(UntrustedText::ascii).toList());
         }
     }
 

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.check;
 
-import io.scrimplb.proxy.http.MessageExcerpt;
+import io.scrimplb.proxy.transport.MessageExcerpt;
 
 /**
  * The result of one check.

@@ -725,7 +725,7 @@ public final class Exchange {
      * Fails the exchange because the response is invalid. The caller must close the connection or stream.
      *
      * @param fault a constant string that describes the error
-     * @param excerpt the invalid bytes (see {@link io.scrimplb.proxy.http.MessageExcerpt}); may be empty
+     * @param excerpt the invalid bytes (see {@link io.scrimplb.proxy.transport.MessageExcerpt}); may be empty
      */
     public void badResponse(@Nullable String fault, String excerpt) {
         search.logBadResponse(String.valueOf(fault), excerpt);

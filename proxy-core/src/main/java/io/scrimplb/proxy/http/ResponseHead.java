@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.http;
 
+import io.scrimplb.proxy.transport.MessageExcerpt;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 

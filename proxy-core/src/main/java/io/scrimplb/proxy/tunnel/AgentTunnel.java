@@ -10,6 +10,7 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.transport.MessageExcerpt;
 import io.scrimplb.proxy.transport.loop.LingeringClose;
 import io.scrimplb.proxy.transport.loop.Loop;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
@@ -199,7 +200,7 @@ final class AgentTunnel {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            failed(String.valueOf(cause.getMessage()).replaceAll("[^\\x20-\\x7e]", "?"));
+            failed(MessageExcerpt.ofText(String.valueOf(cause.getMessage())));
             LingeringClose.reset(ctx.channel());
         }
 

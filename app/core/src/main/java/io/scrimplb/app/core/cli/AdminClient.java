@@ -7,10 +7,10 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.core.admin.AdminSocket;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.AddressText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -73,7 +73,7 @@ public final class AdminClient {
         private static final ObjectReader JSON = Json.reader().with(new JsonNodeFactory() {
             @Override
             public TextNode textNode(String text) {
-                return super.textNode(QuotedText.printable(text));
+                return super.textNode(UntrustedText.printable(text));
             }
         });
 
@@ -87,7 +87,7 @@ public final class AdminClient {
 
         /** Returns a plain text body, such as an error message, sanitized for terminal output. */
         public String text() {
-            return body.lines().map(QuotedText::printable).collect(Collectors.joining("\n"));
+            return body.lines().map(UntrustedText::printable).collect(Collectors.joining("\n"));
         }
     }
 

@@ -7,10 +7,10 @@ import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.state.SavedStates;
 import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -235,7 +235,7 @@ public final class ProcessSearch {
     public Optional<AdminClient> one() {
         List<Found> first = firstRole();
         if (first.size() > 1) {
-            throw new CommandFailure(QuotedText.printable(
+            throw new CommandFailure(UntrustedText.printable(
                     "several " + (first.get(0).role() == Role.BACKEND ? "backends" : "load balancers")
                             + " are running on this machine ("
                             + first.stream().map(Found::description).collect(Collectors.joining("; "))

@@ -2,8 +2,8 @@ package io.scrimplb.app.core.cluster;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.EnrollmentClient;
@@ -33,7 +33,7 @@ public record Enrollment(
 
     /** @throws IllegalArgumentException if the key is malformed */
     public Enrollment {
-        host = printable(host);
+        host = machineName(host);
         var unused = MachineKey.idOf(publicKey);
     }
 
@@ -108,9 +108,8 @@ public record Enrollment(
     }
 
     /** Sanitizes a name chosen by a member for use in terminals and shell commands. */
-    public static String printable(String host) {
-        String safe = host.replaceAll("[^A-Za-z0-9._-]", "_");
-        return safe.isEmpty() ? "_" : safe.substring(0, Math.min(safe.length(), MAX_HOST_CHARS));
+    public static String machineName(String host) {
+        return host.isEmpty() ? "_" : UntrustedText.identifier(host, MAX_HOST_CHARS);
     }
 
     /**
@@ -125,7 +124,7 @@ public record Enrollment(
         try {
             String refused = Json.read(json, Refusal.class).refused();
             if (refused != null) {
-                throw new RefusedException(QuotedText.printable(refused));
+                throw new RefusedException(UntrustedText.printable(refused));
             }
             return Json.read(json, AnswerJson.class).toAnswer();
         } catch (SecretException | IllegalArgumentException e) {

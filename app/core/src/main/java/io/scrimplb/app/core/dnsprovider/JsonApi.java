@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -90,7 +91,7 @@ public final class JsonApi {
         JsonNode words = answer.path("error").isTextual() && !answer.has("message")
                 ? answer.path("error")
                 : answer.findPath("message");
-        String text = words.asText().replaceAll("\\p{Cc}", " ");
+        String text = UntrustedText.oneLine(words.asText());
         text = token.isEmpty() ? text : text.replace(token, "***");
         return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
     }

@@ -178,7 +178,7 @@ public final class Roster implements AutoCloseable {
         Entry known = entries.get(address(member));
         if (known == null
                 || known.state() != State.ACTIVE
-                || !known.name().equals(RosterMessage.printable(member.name()))) {
+                || !known.name().equals(RosterMessage.shown(member.name()))) {
             State state = stopping && address(member).equals(self) ? State.STOPPED : State.ACTIVE;
             merge(new Entry(address(member), member.name(), known == null ? 0 : known.incarnation() + 1, state));
         }

@@ -6,9 +6,9 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.EnumNamingStrategies.UpperSnakeCaseStrategy;
 import com.fasterxml.jackson.databind.annotation.EnumNaming;
+import io.scrimplb.io.UntrustedText;
 import java.util.Comparator;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * The complete state of a {@link Roster}, as it is sent to the other load balancers and saved to disk.
@@ -26,10 +26,9 @@ record RosterMessage(
     static final Codec<RosterMessage> CODEC = Codec.of(RosterMessage.class);
 
     private static final int MAX_TEXT_CHARS = 200;
-    private static final Pattern CONTROL_CHARACTER = Pattern.compile("\\p{Cntrl}");
 
     RosterMessage {
-        self = printable(self);
+        self = shown(self);
     }
 
     /**
@@ -59,8 +58,8 @@ record RosterMessage(
                 .thenComparing(Entry::name);
 
         Entry {
-            address = printable(address);
-            name = printable(name);
+            address = shown(address);
+            name = shown(name);
         }
 
         Entry in(State next) {
@@ -68,9 +67,8 @@ record RosterMessage(
         }
     }
 
-    /** Replaces control characters and limits the length, because names are shown in terminals. */
-    static String printable(String untrusted) {
-        String text = CONTROL_CHARACTER.matcher(untrusted).replaceAll("?");
-        return text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
+    /** Returns a name or address as the roster keeps it, which is safe to show in a terminal. */
+    static String shown(String untrusted) {
+        return UntrustedText.printable(UntrustedText.shorten(untrusted, MAX_TEXT_CHARS));
     }
 }

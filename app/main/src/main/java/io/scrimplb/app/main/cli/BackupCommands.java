@@ -16,8 +16,8 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.core.store.credentials.CredentialStore;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.problem.Installation;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -99,7 +99,7 @@ record BackupCommands(CommandContext context) {
                 }
                 backup.leftOut()
                         .forEach(path -> context.err()
-                                .println("scrimp: warning: " + QuotedText.printable(path.toString())
+                                .println("scrimp: warning: " + UntrustedText.printable(path.toString())
                                         + " is not a regular file and was skipped"));
                 report.println(streams ? "Saved:" : "Saved in " + archive + ":");
                 backup.places().forEach(place -> print(report, place.path(), place));
@@ -108,7 +108,7 @@ record BackupCommands(CommandContext context) {
                         + "your applications' directories and data, and any other files named in the configuration.");
                 certificates
                         .getOrDefault(false, List.of())
-                        .forEach(path -> report.println("  " + QuotedText.printable(path.toString())));
+                        .forEach(path -> report.println("  " + UntrustedText.printable(path.toString())));
                 if (!streams && Installation.CURRENT == Installation.IMAGE) {
                     report.println("note: " + archive + " is inside the container; for a file on the host, use: "
                             + BACKUP_IN_IMAGE);
@@ -208,7 +208,7 @@ record BackupCommands(CommandContext context) {
     }
 
     private static void print(PrintWriter report, Path path, Backup.Place place) {
-        report.println("  " + QuotedText.printable(path.toString()) + " (" + place.files()
+        report.println("  " + UntrustedText.printable(path.toString()) + " (" + place.files()
                 + (place.files() == 1 ? " file)" : " files)"));
     }
 
@@ -218,6 +218,6 @@ record BackupCommands(CommandContext context) {
             advice = "; for a file on the host, use: " + commandInImage;
         }
         String where = e instanceof FileSystemException about ? about.getFile() + ": " : "";
-        return new CommandFailure(QuotedText.printable(consequence + ": " + where + IoErrorText.text(e) + advice));
+        return new CommandFailure(UntrustedText.printable(consequence + ": " + where + IoErrorText.text(e) + advice));
     }
 }

@@ -6,8 +6,8 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessSearch;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.util.List;
@@ -52,7 +52,7 @@ record HealthcheckCommand(CommandContext context) {
                 ? reply.body()
                         .lines()
                         .findFirst()
-                        .map(line -> ": " + QuotedText.printable(line))
+                        .map(line -> ": " + UntrustedText.printable(line))
                         .orElse("")
                 : "";
     }

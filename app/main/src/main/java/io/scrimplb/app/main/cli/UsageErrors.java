@@ -3,6 +3,7 @@ package io.scrimplb.app.main.cli;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.model.schema.Suggestion;
+import io.scrimplb.io.UntrustedText;
 import java.io.PrintWriter;
 import java.util.Arrays;
 import java.util.Collection;
@@ -57,7 +58,7 @@ final class UsageErrors implements IParameterExceptionHandler {
             String word = unmatched.getUnmatched().get(0);
             boolean flag = word.startsWith("-");
             if (!flag && command.getSubcommands().isEmpty()) {
-                return "unexpected argument '" + clean(word) + "'; '"
+                return "unexpected argument '" + UntrustedText.printable(word) + "'; '"
                         + command.getCommandSpec().qualifiedName() + "' takes only " + arguments(command) + "flags"
                         + (command.getCommandName().equals("add")
                                 ? ", as in: scrimp add blog=3000,blog.example.com"
@@ -86,7 +87,7 @@ final class UsageErrors implements IParameterExceptionHandler {
     }
 
     private static String unknownCommand(String word, CommandLine command) {
-        return "unknown command '" + clean(word) + "'"
+        return "unknown command '" + UntrustedText.printable(word) + "'"
                 + hint(
                         word,
                         command.getParent() == null ? COMMAND_ADVICE : "",
@@ -98,9 +99,9 @@ final class UsageErrors implements IParameterExceptionHandler {
         boolean ofSubcommand = command.getSubcommands().values().stream()
                 .anyMatch(sub -> sub.getCommandSpec().optionsMap().containsKey(flag));
         if (ofSubcommand) {
-            return "write the flag '" + clean(flag) + "' after the command";
+            return "write the flag '" + UntrustedText.printable(flag) + "' after the command";
         }
-        return "unknown flag '" + clean(flag) + "'"
+        return "unknown flag '" + UntrustedText.printable(flag) + "'"
                 + hint(flag, ADVICE, command.getCommandSpec().optionsMap().keySet());
     }
 
@@ -109,9 +110,5 @@ final class UsageErrors implements IParameterExceptionHandler {
                 .map(advice -> "; " + advice)
                 .or(() -> Suggestion.closest(word, known).map(found -> " (did you mean '" + found + "'?)"))
                 .orElse("");
-    }
-
-    private static String clean(String word) {
-        return word.replaceAll("\\p{Cntrl}", "?");
     }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.app.model.application;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Member;
 import java.util.List;
 import java.util.Locale;
@@ -62,9 +63,9 @@ public record Branch(
      * enough of the id to be unique.
      */
     public static String nameOf(Member loadBalancer) {
-        String name = loadBalancer.name().replaceAll("[^A-Za-z0-9._-]", "_");
+        String name = UntrustedText.identifier(loadBalancer.name(), 63);
         String id = loadBalancer.id().replace("-", "");
-        return name.substring(0, Math.min(name.length(), 63)) + "-" + id.substring(0, Math.min(id.length(), 12));
+        return name + "-" + id.substring(0, Math.min(id.length(), 12));
     }
 
     /** Returns why a parent refuses this branch, or empty if all components are within their ranges. */

@@ -1,5 +1,6 @@
 package io.scrimplb.app.model.application;
 
+import io.scrimplb.io.UntrustedText;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.InvalidPathException;
@@ -60,6 +61,6 @@ public final class PathText {
      * line.
      */
     public static String printable(Path path) {
-        return of(path).replaceAll("\\p{Cc}", "?");
+        return UntrustedText.printable(of(path));
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.model.problem;
 
+import io.scrimplb.io.UntrustedText;
+
 /** The source of a configuration value. {@link Object#toString} describes the source for users. */
 public sealed interface ValueOrigin {
     /** The origin of default values. */
@@ -16,7 +18,7 @@ public sealed interface ValueOrigin {
         @Override
         public String toString() {
             // Sanitize the file name, so that a line break in it cannot forge a log entry.
-            String name = QuotedText.printable(file);
+            String name = UntrustedText.printable(file);
             return line == 0 ? name : name + ":" + line + ":" + column;
         }
     }
@@ -65,7 +67,7 @@ public sealed interface ValueOrigin {
     record Announced(String member) implements ValueOrigin {
         @Override
         public String toString() {
-            return "defined on " + QuotedText.printable(member);
+            return "defined on " + UntrustedText.printable(member);
         }
     }
 
@@ -73,7 +75,7 @@ public sealed interface ValueOrigin {
     record Container(String name) implements ValueOrigin {
         @Override
         public String toString() {
-            return "container " + QuotedText.printable(name);
+            return "container " + UntrustedText.printable(name);
         }
     }
 

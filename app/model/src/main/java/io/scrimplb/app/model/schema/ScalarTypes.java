@@ -3,6 +3,7 @@ package io.scrimplb.app.model.schema;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -139,7 +140,7 @@ public final class ScalarTypes {
                     + " the first non-ASCII segment";
         }
         if (fault != null) {
-            throw new BadValueException(QuotedText.quote(text) + " " + QuotedText.printable(fault));
+            throw new BadValueException(QuotedText.quote(text) + " " + UntrustedText.printable(fault));
         }
         return text;
     });

@@ -11,6 +11,7 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.UntrustedText;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -157,9 +158,9 @@ public final class SchemaReader {
             // Truncate the value and append a hash of the full text, so that a change in the omitted part is still
             // visible.
             return "%s… (%d characters, hash %08x)"
-                    .formatted(QuotedText.printable(text.substring(0, 60)), text.length(), text.hashCode());
+                    .formatted(UntrustedText.printable(text.substring(0, 60)), text.length(), text.hashCode());
         }
-        return QuotedText.printable(type.equals(ScalarTypes.URL) ? ScalarTypes.withoutQuery(text) : text);
+        return UntrustedText.printable(type.equals(ScalarTypes.URL) ? ScalarTypes.withoutQuery(text) : text);
     }
 
     private static String shown(List<Object> list) {

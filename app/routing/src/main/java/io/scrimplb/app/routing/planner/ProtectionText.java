@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.routing.planner.Guard.Protection;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -27,7 +27,7 @@ final class ProtectionText {
                 .map(filter -> kind(filter.unconditional()) + condition(filter))
                 .distinct()
                 .collect(Collectors.joining(" and "));
-        return QuotedText.printable(text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text);
+        return UntrustedText.printable(text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text);
     }
 
     private static String kind(FilterSpec filter) {
@@ -70,7 +70,7 @@ final class ProtectionText {
         if (protection.layer() == Guard.Layer.OVERRIDE || identity.length < 3) {
             return "the console";
         }
-        String id = QuotedText.printable(identity[2]);
+        String id = UntrustedText.printable(identity[2]);
         return switch (Origin.Kind.valueOf(identity[1])) {
             case DOCUMENT -> "the console";
             case CONFIGURATION -> "the configuration of " + identity[0];

@@ -8,6 +8,7 @@ import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.RegistryProblem;
 import io.scrimplb.app.routing.planner.Source;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -51,13 +52,8 @@ final class KnownMember {
         this.facts = self ? Source.OWN : null;
     }
 
-    /** Makes a name or an ID that a member has chosen safe to print. */
-    static String printable(String text, int maxChars) {
-        return text.substring(0, Math.min(maxChars, text.length())).replaceAll("[^A-Za-z0-9._-]", "_");
-    }
-
     static String nameOf(Member member) {
-        return printable(member.name(), 64);
+        return UntrustedText.identifier(member.name(), 64);
     }
 
     String handle() {

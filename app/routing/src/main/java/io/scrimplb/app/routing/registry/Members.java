@@ -4,6 +4,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -59,9 +60,10 @@ final class Members {
 
     KnownMember add(Member member, boolean self) {
         String prefix = KnownMember.nameOf(member) + "-";
-        String brief = prefix + KnownMember.printable(member.id(), HANDLE_ID_CHARS);
+        String brief = prefix + UntrustedText.identifier(member.id(), HANDLE_ID_CHARS);
         boolean ambiguous = all().anyMatch(known -> known.handle().equals(brief));
-        var added = new KnownMember(ambiguous ? prefix + KnownMember.printable(member.id(), 64) : brief, member, self);
+        var added =
+                new KnownMember(ambiguous ? prefix + UntrustedText.identifier(member.id(), 64) : brief, member, self);
         byId.put(member.id(), added);
         return added;
     }

@@ -10,6 +10,7 @@ import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.tunnel.PathChoice.Answer;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
@@ -277,7 +278,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
             if (since == null || backend.isDirect() || backend.isLeaving()) {
                 continue;
             }
-            String name = backend.member.name().replaceAll("[^A-Za-z0-9._-]", "_");
+            String name = UntrustedText.identifier(backend.member.name());
             if (backend.address.isEmpty()) {
                 problems.add(RoutingProblem.TUNNEL_LIMIT_REACHED
                         .about(name, arg("limit", TunnelAddresses.MAX_BACKENDS))

@@ -15,7 +15,6 @@ import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigJson;
 import io.scrimplb.app.model.schema.Key;
@@ -25,6 +24,7 @@ import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonLimits;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberDocument;
 import io.scrimplb.membership.TunnelMode;
@@ -233,7 +233,7 @@ public final class AnnouncementCodec {
                 .withBranch(line.branch())
                 .withOptions(defined.options()
                         .withContent(line.content().orElse(null))
-                        .withDefinedIn(QuotedText.printable(line.definedIn())));
+                        .withDefinedIn(UntrustedText.printable(line.definedIn())));
         if (byIdentity.putIfAbsent(application.identity(), application) != null) {
             refuse("application " + application.name() + ": it is defined twice with the same address");
             closed.add(application);
@@ -273,7 +273,7 @@ public final class AnnouncementCodec {
 
     private void refuse(String reason) {
         if (refusals.size() < MAX_REFUSALS) {
-            refusals.add(QuotedText.printable(reason));
+            refusals.add(UntrustedText.printable(reason));
         }
     }
 }

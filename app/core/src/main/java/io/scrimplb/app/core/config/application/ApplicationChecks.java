@@ -10,10 +10,10 @@ import io.scrimplb.app.core.config.settings.TimeoutSchema;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.Origin;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
@@ -219,7 +219,7 @@ public final class ApplicationChecks {
             for (FilterSpec filter : FilterSchema.filters(entry)) {
                 String fault = FilterChain.fault(filter);
                 if (fault != null) {
-                    problems.add(entry.origin(), entry.path(), QuotedText.printable(fault));
+                    problems.add(entry.origin(), entry.path(), UntrustedText.printable(fault));
                 }
             }
         }

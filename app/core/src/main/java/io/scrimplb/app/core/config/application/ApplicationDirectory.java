@@ -21,6 +21,7 @@ import io.scrimplb.app.model.schema.SchemaReader;
 import io.scrimplb.app.model.schema.ValueType;
 import io.scrimplb.app.model.schema.Values;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -395,7 +396,7 @@ public final class ApplicationDirectory {
         List<Path> named = new ArrayList<>(inlined.files());
         for (Values values : decoded) {
             ApplicationWarnings.of(values)
-                    .forEach(warning -> warnings.add(QuotedText.printable(name) + ": " + warning));
+                    .forEach(warning -> warnings.add(UntrustedText.printable(name) + ": " + warning));
             values.find(ApplicationSchema.BACKEND_TLS)
                     .flatMap(tls -> tls.find(ApplicationSchema.CA))
                     .ifPresent(authorities -> named.add(authorities.file()));

@@ -13,6 +13,7 @@ import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -118,7 +119,7 @@ public record ApplicationFlag(
         refuseLateTarget(text);
         Matcher bare = BARE_WORD.matcher(text);
         if (bare.matches()) {
-            throw new IllegalArgumentException(QuotedText.printable(
+            throw new IllegalArgumentException(UntrustedText.printable(
                     ("%1$s is ambiguous; write ./%1$s for a directory, %2$s:PORT for a host, or PORT with --container %2$s"
                                     + " for a container. If it is a domain, put the target before it")
                             .formatted(bare.group("path"), bare.group("word"))));

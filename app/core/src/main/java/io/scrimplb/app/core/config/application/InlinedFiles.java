@@ -18,6 +18,7 @@ import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.ProblemList;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.wire.WireLimits;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -207,7 +208,7 @@ public final class InlinedFiles {
             // The author of this document may use only files in the given directory. Give the same message for every
             // failure, so that the author cannot probe which files exist elsewhere.
             throw new BadValueException(name + " is not a usable " + kind.noun + "; put " + kind.wanted + " into "
-                    + QuotedText.printable(directory.get().toString()) + ", and refer to that file");
+                    + UntrustedText.printable(directory.get().toString()) + ", and refer to that file");
         }
         throw new BadValueException(
                 faults.isEmpty()

@@ -3,6 +3,7 @@ package io.scrimplb.app.core.config.load;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -93,14 +94,14 @@ final class FilePermissionChecks {
 
     private void checkReadable(Path file, String why) {
         if (everybodyMay(PosixFilePermission.OTHERS_READ, file) && !isMountedSecret(file)) {
-            warnings.add(QuotedText.printable(file + ": every user of this machine can read this file, and " + why
+            warnings.add(UntrustedText.printable(file + ": every user of this machine can read this file, and " + why
                     + "; run chmod o-r on the file"));
         }
     }
 
     private void checkWritable(Path file, String what) {
         if (everybodyMay(PosixFilePermission.OTHERS_WRITE, file)) {
-            warnings.add(QuotedText.printable(file + ": every user of this machine can change this file, which is "
+            warnings.add(UntrustedText.printable(file + ": every user of this machine can change this file, which is "
                     + what + "; run chmod o-w on the file"));
         }
     }

@@ -18,6 +18,7 @@ import io.scrimplb.app.model.schema.ValueType.ListType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -197,7 +198,7 @@ public final class EverydaySchema {
 
     private static Optional<EffectiveValue> describe(JsonNode entry, ValueOrigin origin) {
         BiFunction<Key<?>, String, EffectiveValue> value =
-                (key, text) -> new EffectiveValue(key.name(), QuotedText.printable(text), origin);
+                (key, text) -> new EffectiveValue(key.name(), UntrustedText.printable(text), origin);
         return sole(entry, "allow")
                 .map(list -> value.apply(
                         FilterSchema.ALLOW,

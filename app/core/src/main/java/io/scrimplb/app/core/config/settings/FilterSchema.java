@@ -12,6 +12,7 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.ValueTemplate;
@@ -54,7 +55,7 @@ public final class FilterSchema {
             HeaderEdit.remove(text);
             return text;
         } catch (IllegalArgumentException bad) {
-            throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+            throw new BadValueException(UntrustedText.printable(String.valueOf(bad.getMessage())));
         }
     });
 
@@ -63,7 +64,7 @@ public final class FilterSchema {
             try {
                 ValueTemplate.parse(text);
             } catch (IllegalArgumentException bad) {
-                throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+                throw new BadValueException(UntrustedText.printable(String.valueOf(bad.getMessage())));
             }
             return text;
         }

@@ -8,6 +8,7 @@ import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.ValueTemplate;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.RespondSpec;
@@ -24,7 +25,7 @@ final class RespondSchema {
         try {
             ValueTemplate.parse(text);
         } catch (IllegalArgumentException bad) {
-            throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+            throw new BadValueException(UntrustedText.printable(String.valueOf(bad.getMessage())));
         }
         if (text.matches("(?:/|\\{path}|[A-Za-z][A-Za-z0-9+-]*:)[!-~]{0,4000}")) {
             return text;

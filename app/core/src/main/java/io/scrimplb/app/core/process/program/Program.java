@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.process.program;
 
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -103,7 +104,7 @@ public final class Program {
                 process.destroyForcibly();
             }
         }
-        String output = captured.toString().replaceAll("[\\s\\p{Cc}]+", " ").strip();
+        String output = UntrustedText.oneLine(captured.toString());
         if (ended && process.exitValue() == 0) {
             return output;
         }

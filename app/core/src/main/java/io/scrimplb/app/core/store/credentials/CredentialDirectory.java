@@ -172,7 +172,7 @@ public final class CredentialDirectory {
                 .filter(issued ->
                         issued.kind() == Kind.MACHINE && !issued.parent().isEmpty())
                 .map(IssuedCredential::name)
-                .orElse(Enrollment.printable(member.name()));
+                .orElse(Enrollment.machineName(member.name()));
         return new MemberListing(
                 name,
                 IssuedCredential.label(member.role()),

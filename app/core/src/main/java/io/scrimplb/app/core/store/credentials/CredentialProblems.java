@@ -83,7 +83,7 @@ public final class CredentialProblems implements Feature {
      */
     private static Problem lockedOut(TrustPort.LockedOut machine) {
         String id = shortId(machine.credential().id());
-        String host = Enrollment.printable(machine.name());
+        String host = Enrollment.machineName(machine.name());
         return machine.expired()
                 .map(end -> CoreProblem.JOIN_TOKEN_EXPIRED.about(
                         id, arg("host", host), arg("address", machine.address()), arg("time", end)))

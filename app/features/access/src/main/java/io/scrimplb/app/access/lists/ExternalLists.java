@@ -11,8 +11,8 @@ import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.filter.AllowFilter;
 import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -216,7 +216,7 @@ public final class ExternalLists implements AutoCloseable {
         overLimit.putIfAbsent(
                 application,
                 AccessProblem.LIST_LIMIT_REACHED.about(
-                        application, arg("entry", QuotedText.printable(name.entry())), arg("limit", limit)));
+                        application, arg("entry", UntrustedText.printable(name.entry())), arg("limit", limit)));
         return false;
     }
 
@@ -436,7 +436,7 @@ public final class ExternalLists implements AutoCloseable {
             } catch (ListFile.UnusableException e) {
                 fail(String.valueOf(e.getMessage()));
             } catch (IOException | RuntimeException e) {
-                fail("It cannot be read: " + QuotedText.printable(IoErrorText.text(e)));
+                fail("It cannot be read: " + UntrustedText.printable(IoErrorText.text(e)));
             } finally {
                 finishUpdate(this);
             }
@@ -572,7 +572,7 @@ public final class ExternalLists implements AutoCloseable {
 
         @Override
         public String toString() {
-            return QuotedText.printable(name.entry());
+            return UntrustedText.printable(name.entry());
         }
     }
 }

@@ -250,7 +250,7 @@ final class CertificateSharing {
         return peers.ask(CHECK, List.of(id), request, CHECK_TIMEOUT, worker)
                 .thenApply(answers -> Optional.ofNullable(answers.get(id))
                         .map(result ->
-                                new PreflightCheck.Result(result.outcome(), OrderFailure.printable(result.detail()))));
+                                new PreflightCheck.Result(result.outcome(), OrderFailure.excerpt(result.detail()))));
     }
 
     /** Returns the IP addresses of this load balancer and of the peers with which it shares certificates. */

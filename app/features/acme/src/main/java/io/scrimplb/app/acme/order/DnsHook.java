@@ -71,7 +71,7 @@ final class DnsHook implements DnsSolver {
     private void run(String action, String name, String value) throws IOException, InterruptedException {
         try {
             String output = Program.run(List.of(program.toString(), action, name, value), longest);
-            LOG.debug("acme.dns-hook {} {} done: {}", action, name, OrderFailure.printable(output));
+            LOG.debug("acme.dns-hook {} {} done: {}", action, name, OrderFailure.excerpt(output));
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();

@@ -175,7 +175,7 @@ final class DomainValidation {
             }
             LOG.warn(
                     "{}; asking the CA anyway, because the certificate of {} is near its end",
-                    OrderFailure.printable(String.valueOf(e.getMessage())),
+                    OrderFailure.excerpt(String.valueOf(e.getMessage())),
                     host);
         }
     }

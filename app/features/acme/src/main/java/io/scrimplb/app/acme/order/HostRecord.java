@@ -51,7 +51,7 @@ record HostRecord(
         failures = List.copyOf(failures.subList(Math.max(0, failures.size() - MAX_FAILURES), failures.size()));
         streak = OrderLedger.clampCount(streak);
         refusals = OrderLedger.clampCount(refusals);
-        reason = OrderFailure.printable(reason);
+        reason = OrderFailure.excerpt(reason);
         order = order.filter(url -> url.startsWith("http") && url.length() < MAX_URL_CHARACTERS);
     }
 

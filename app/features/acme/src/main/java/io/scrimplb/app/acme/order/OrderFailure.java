@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.io.IoErrorText;
-import io.scrimplb.io.VisibleCharacters;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,7 +71,7 @@ final class OrderFailure extends Exception {
      * CA's rate limits. The order can be resumed, and orders for other hosts are not delayed.
      */
     static OrderFailure local(String reason) {
-        return new OrderFailure(Kind.LOCAL, printable(reason), null, false, true);
+        return new OrderFailure(Kind.LOCAL, excerpt(reason), null, false, true);
     }
 
     /**
@@ -79,7 +79,7 @@ final class OrderFailure extends Exception {
      * not delayed.
      */
     static OrderFailure authority(String reason) {
-        return new OrderFailure(Kind.AUTHORITY, printable(reason), null, false, false);
+        return new OrderFailure(Kind.AUTHORITY, excerpt(reason), null, false, false);
     }
 
     /** Converts an acme4j or network exception. */
@@ -179,12 +179,8 @@ final class OrderFailure extends Exception {
         return text.toString();
     }
 
-    /** Sanitizes untrusted text for logging by truncating it and replacing line breaks and invisible characters. */
-    static String printable(String text) {
-        StringBuilder clean = new StringBuilder();
-        text.codePoints()
-                .limit(MAX_REASON_CHARACTERS)
-                .forEach(point -> clean.appendCodePoint(VisibleCharacters.contains(point) ? point : ' '));
-        return clean.toString().strip();
+    /** Returns untrusted text as one line that fits into a reason. */
+    static String excerpt(String text) {
+        return UntrustedText.shorten(UntrustedText.oneLine(text), MAX_REASON_CHARACTERS);
     }
 }

@@ -95,7 +95,7 @@ final class PreflightCheck {
                     Outcome.NOBODY,
                     e.getCause() instanceof ConnectException
                             ? "connecting to port " + port + " failed"
-                            : OrderFailure.printable(IoErrorText.text(e)));
+                            : OrderFailure.excerpt(IoErrorText.text(e)));
         }
     }
 

@@ -38,7 +38,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
                         LOG.warn(
                                 "the TXT record {} cannot be removed; delete it manually at your DNS provider. The error was: {}",
                                 record.name(),
-                                OrderFailure.printable(String.valueOf(e.getMessage())));
+                                OrderFailure.excerpt(String.valueOf(e.getMessage())));
                     }
                 }
             }

@@ -21,6 +21,7 @@ import io.scrimplb.app.routing.api.EffectiveConfigResources.Definitions;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Place;
 import io.scrimplb.app.routing.api.EffectiveConfigResources.Settings;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -115,7 +116,7 @@ public record DefinitionCommands(CommandContext context) {
     }
 
     private void print(String line) {
-        context.out().println(QuotedText.printable(line));
+        context.out().println(UntrustedText.printable(line));
     }
 
     /**
@@ -182,7 +183,8 @@ public record DefinitionCommands(CommandContext context) {
             case MACHINE -> "run this command there";
             case LEASE -> "change it in the program that announces it through the API";
         };
-        return new CommandFailure(QuotedText.printable(name + " is defined in " + places(definition) + "; " + advice));
+        return new CommandFailure(
+                UntrustedText.printable(name + " is defined in " + places(definition) + "; " + advice));
     }
 
     private static CommandFailure unknown(String name, Map<String, Definition> all) {

@@ -15,12 +15,12 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -206,7 +206,7 @@ public record DeployCommand(CommandContext context) {
             }
         }
         if (owners.isEmpty()) {
-            throw new CommandFailure("this machine has no application " + QuotedText.printable(name)
+            throw new CommandFailure("this machine has no application " + UntrustedText.printable(name)
                     + (known.isEmpty() ? "" : ", only " + String.join(", ", known))
                     + "; run this on the application's machine");
         }

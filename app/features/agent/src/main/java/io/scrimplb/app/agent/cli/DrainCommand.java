@@ -14,8 +14,8 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.time.Duration;
@@ -180,7 +180,7 @@ public record DrainCommand(CommandContext context) {
         if (members.size() != 1) {
             throw new CommandFailure(
                     members.isEmpty()
-                            ? "no machine offers " + QuotedText.printable(name)
+                            ? "no machine offers " + UntrustedText.printable(name)
                                     + "; 'scrimp status' lists the applications"
                             : name + " runs on " + String.join(", ", members) + "; select one with --backend");
         }

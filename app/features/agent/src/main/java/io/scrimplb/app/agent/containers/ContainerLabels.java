@@ -17,6 +17,7 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.AllowSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -124,7 +125,7 @@ record ContainerLabels(
         if (enable != null && !translated && !has(own, ROUTES) && defaultDomain.isPresent()) {
             own.put("domains", defaultDomain.get());
         }
-        String shownName = QuotedText.printable(container.name());
+        String shownName = UntrustedText.printable(container.name());
         List<Problem> problems = new ArrayList<>();
         foreign.refusals()
                 .forEach(why -> problems.add(
@@ -138,7 +139,7 @@ record ContainerLabels(
                 .filter(label -> !fromTraefik || overrides(own, traefik))
                 .or(() -> VirtualHostVariables.restriction(container).filter(variable -> !(translated && virtualHost)));
         lost.ifPresent(label -> problems.add(AgentProblem.CONTAINER_PROTECTION_IGNORED.of(
-                arg("container", shownName), arg("label", QuotedText.printable(label)))));
+                arg("container", shownName), arg("label", UntrustedText.printable(label)))));
         if (enable != null && !enable.equalsIgnoreCase("true")) {
             problems.add(AgentProblem.CONTAINER_LABEL_INVALID.of(arg(
                     "error",
@@ -317,7 +318,7 @@ record ContainerLabels(
      * hash suffix to keep them unique.
      */
     static String fitting(String text, int chars) {
-        String name = text.replaceAll("[^A-Za-z0-9._-]", "_");
+        String name = UntrustedText.identifier(text);
         return name.length() <= chars
                 ? name
                 : name.substring(0, chars - 9) + "-" + Integer.toHexString(text.hashCode());

@@ -16,6 +16,7 @@ import io.scrimplb.app.model.application.NamedEndpoint;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.membership.AddressText;
 import java.time.Duration;
 import java.time.Instant;
@@ -256,7 +257,7 @@ final class ContainerTable {
                 .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
                 .min(Comparator.naturalOrder())
                 .map(reason -> entry.labels.refused(AgentProblem.CONTAINER_LABEL_UNSUPPORTED.of(
-                        arg("container", QuotedText.printable(entry.container.name())), arg("reason", reason))))
+                        arg("container", UntrustedText.printable(entry.container.name())), arg("reason", reason))))
                 .orElse(entry.labels);
     }
 
@@ -268,7 +269,7 @@ final class ContainerTable {
         }
         String routes = labels.applications().stream().map(Labelled::exposure).collect(Collectors.joining(" and "));
         return labels.refused(AgentProblem.CONTAINER_UNCONFIRMED.of(
-                arg("container", QuotedText.printable(entry.container.name())), arg("routes", routes)));
+                arg("container", UntrustedText.printable(entry.container.name())), arg("routes", routes)));
     }
 
     private boolean isUnconfirmed(Entry entry) {
@@ -291,7 +292,7 @@ final class ContainerTable {
         Set<String> routes = new TreeSet<>();
         Set<String> notes = new TreeSet<>();
         for (Entry entry : entries.values().stream().filter(this::isUnconfirmed).toList()) {
-            String service = QuotedText.printable(entry.labels.service());
+            String service = UntrustedText.printable(entry.labels.service());
             List<Labelled> applications = checkedForConflicts(entry).applications();
             if (applications.isEmpty()) {
                 notes.add("Note: " + service
@@ -582,12 +583,12 @@ final class ContainerTable {
         return newest == null
                 ? Optional.empty()
                 : Optional.of(AgentProblem.CONTAINER_STOPPED.of(
-                        arg("container", QuotedText.printable(newest.container.name())), arg("application", name)));
+                        arg("container", UntrustedText.printable(newest.container.name())), arg("application", name)));
     }
 
     private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {
         String name = target.application();
-        String container = QuotedText.printable(entry.container.name());
+        String container = UntrustedText.printable(entry.container.name());
         int port = target.port();
         boolean tcp = !target.udp();
         State state = entry.container.state();

@@ -20,10 +20,10 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Backoff;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -308,7 +308,7 @@ public final class ContainerWatcher implements AutoCloseable {
 
     private Problem outage(@Nullable Throwable failure) {
         String reason = failure == null ? "it has stopped" : reason(failure);
-        String socket = QuotedText.printable(place);
+        String socket = UntrustedText.printable(place);
         if (usesUnixSocket && isDenied(failure) && Installation.CURRENT == Installation.IMAGE) {
             return AgentProblem.ENGINE_NOT_MOUNTED.of(arg("error", reason));
         }
@@ -324,7 +324,7 @@ public final class ContainerWatcher implements AutoCloseable {
     }
 
     private static String reason(Throwable failure) {
-        return QuotedText.printable(
+        return UntrustedText.printable(
                 IoErrorText.text(failure instanceof CompletionException ? failure.getCause() : failure));
     }
 

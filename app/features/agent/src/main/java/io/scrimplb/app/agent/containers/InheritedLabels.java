@@ -7,7 +7,7 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.TraefikDefinitions.Shared;
 import io.scrimplb.app.agent.containers.engine.Container;
 import io.scrimplb.app.agent.containers.engine.Image;
-import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ final class InheritedLabels {
     private InheritedLabels() {}
 
     static ContainerLabels read(Container container, Image image, DockerConfig config, Shared shared) {
-        String name = QuotedText.printable(container.name());
+        String name = UntrustedText.printable(container.name());
         ContainerLabels all = ContainerLabels.read(container, config, shared);
         if (image.failure().isPresent() && !all.isEmpty()) {
             // Without inspecting the image, we cannot tell the user's labels from the image's untrusted ones, so refuse

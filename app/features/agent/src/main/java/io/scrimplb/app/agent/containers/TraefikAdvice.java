@@ -7,8 +7,8 @@ import io.scrimplb.app.agent.config.DockerConfig;
 import io.scrimplb.app.agent.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +44,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
             return problem;
         }
         String name = problem.argument("middleware");
-        return problem.withArgument("advice", QuotedText.printable(replacement(name)));
+        return problem.withArgument("advice", UntrustedText.printable(replacement(name)));
     }
 
     private String replacement(String name) {
@@ -117,7 +117,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
     /** Returns the setting for a label, given as NAME=VALUE. A label that may mark private containers is not filled in. */
     static String constraint(String label) {
         boolean doubtful = PRIVATE_LABEL.matcher(label).find();
-        return QuotedText.printable(
+        return UntrustedText.printable(
                 "if a label marks your public containers, add this to the configuration and restart: "
                         + json("'docker': {'constraint': {'label': %s, 'filters': [{'allow': ['private']}]}}")
                                 .formatted(TextNode.valueOf(doubtful ? "NAME=VALUE" : label))
@@ -134,7 +134,7 @@ record TraefikAdvice(TraefikDefinitions definitions, List<Neighbour> containers)
                 .filter(name -> !mapping.has(name))
                 .forEach(name ->
                         mapping.putArray(name).addObject().putArray("allow").add("private"));
-        return QuotedText.printable(json(
+        return UntrustedText.printable(json(
                         "merge this into the configuration and restart, with [] for each public entry point: 'docker': {'entrypoints': ")
                 + mapping + "}");
     }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.agent.containers.TraefikLabels.Router;
-import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -36,10 +36,10 @@ final class TraefikConflicts {
 
     /** Returns why {@code router} must be refused, if the priorities of the two routers contradict our order. */
     static Optional<String> ofPriority(Router router, Router rival, String rivalName) {
-        String name = QuotedText.printable(router.name());
+        String name = UntrustedText.printable(router.name());
         if (rival.winsOver(router) && router.rule().hasRouteWithin(rival.rule())) {
             return Optional.of("Traefik sends requests of the router " + name + " to the router "
-                    + QuotedText.printable(rivalName)
+                    + UntrustedText.printable(rivalName)
                     + ", which has a higher priority; remove one of them, or raise the"
                     + " priority of " + name);
         }
@@ -47,7 +47,7 @@ final class TraefikConflicts {
                 && rival.rule().takesRequestsFrom(router.rule())
                 && !rival.rule().hasRouteWithin(router.rule())) {
             return Optional.of("the router " + name + " has a higher priority than the router "
-                    + QuotedText.printable(rivalName)
+                    + UntrustedText.printable(rivalName)
                     + ", but Scrimp LB prefers a rule with a host; add Host() to the rule of "
                     + name);
         }
@@ -67,10 +67,10 @@ final class TraefikConflicts {
                 .forEach(sibling -> prefixes.removeAll(router.rule().partialSegmentsWithin(sibling.rule())));
         return prefixes.stream()
                 .findFirst()
-                .map(QuotedText::printable)
-                .map(prefix -> "in Traefik, the router " + QuotedText.printable(router.name())
+                .map(UntrustedText::printable)
+                .map(prefix -> "in Traefik, the router " + UntrustedText.printable(router.name())
                         + " also protects paths such as "
-                        + prefix + ".php, but here they reach the router " + QuotedText.printable(rivalName)
+                        + prefix + ".php, but here they reach the router " + UntrustedText.printable(rivalName)
                         + "; if they need no protection, write PathPrefix(`" + prefix + "/`)");
     }
 }

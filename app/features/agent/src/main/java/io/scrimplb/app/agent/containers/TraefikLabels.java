@@ -11,6 +11,7 @@ import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -255,9 +256,9 @@ final class TraefikLabels {
         return unmapped.entrySet().stream()
                 .map(middleware -> AgentProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
                         arg("file", Installation.CURRENT.configurationFile()),
-                        arg("container", QuotedText.printable(container.name())),
-                        arg("middleware", QuotedText.printable(middleware.getKey())),
-                        arg("reason", QuotedText.printable(middleware.getValue())),
+                        arg("container", UntrustedText.printable(container.name())),
+                        arg("middleware", UntrustedText.printable(middleware.getKey())),
+                        arg("reason", UntrustedText.printable(middleware.getValue())),
                         arg("advice", "")))
                 .toList();
     }
@@ -349,7 +350,7 @@ final class TraefikLabels {
             defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
             List<List<SettingsLayer.Filter>> filters = TraefikEntryPoints.filters(entryPoints(keys), config);
             if (filters.size() > 1) {
-                refusals.add("the router " + QuotedText.printable(name)
+                refusals.add("the router " + UntrustedText.printable(name)
                         + " is on private entry points with different filters;"
                         + " give them the same filters in docker.entrypoints");
             }
@@ -488,7 +489,7 @@ final class TraefikLabels {
             return Optional.empty();
         }
         if (written == null) {
-            refusals.add("it has no label traefik.http.routers." + QuotedText.printable(name)
+            refusals.add("it has no label traefik.http.routers." + UntrustedText.printable(name)
                     + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
         } else if (rule.isEmpty()) {
             refuse("routers", name, "rule", written);
@@ -520,7 +521,7 @@ final class TraefikLabels {
                 unmapped.put(name, "no container defines it in its labels");
             } else if (found.size() > 1) {
                 refusals.add(
-                        QuotedText.printable("the middleware " + name + " is defined differently by the containers "
+                        UntrustedText.printable("the middleware " + name + " is defined differently by the containers "
                                 + found.stream()
                                         .map(Definition::container)
                                         .sorted()
@@ -597,7 +598,7 @@ final class TraefikLabels {
                 && other.mayWinOver(router);
         if (ambiguous || bypasses) {
             refusals.add("the routers "
-                    + QuotedText.printable(
+                    + UntrustedText.printable(
                             Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
                     + " match the same requests but have different middlewares"
                     + Translation.replacement("filters.0.when"));

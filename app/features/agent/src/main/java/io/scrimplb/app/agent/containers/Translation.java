@@ -1,6 +1,7 @@
 package io.scrimplb.app.agent.containers;
 
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import java.util.List;
 import java.util.Map;
 
@@ -17,7 +18,7 @@ record Translation(Map<String, Map<String, String>> applications, List<String> r
     static final Translation NONE = new Translation(Map.of(), List.of());
 
     static String refusal(String label, String value) {
-        return QuotedText.printable(label) + "=" + QuotedText.line(value) + " is not supported";
+        return UntrustedText.printable(label) + "=" + QuotedText.line(value) + " is not supported";
     }
 
     /** Returns the end of a refusal, which names the Scrimp label to use instead. */

@@ -16,12 +16,12 @@ import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.problem.Problem;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.routing.WatchedHosts;
 import io.scrimplb.app.routing.local.server.ApplicationProblem;
 import io.scrimplb.app.routing.local.server.UnixSockets;
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.http.LocalReply;
@@ -270,7 +270,7 @@ public final class PhpServer {
         if (!text.isBlank() && limiter.take(Instant.now())) {
             String line =
                     text.substring(0, Math.min(text.length(), MAX_LINE_CHARS)).strip();
-            log.warn("application {}: php: {}", application, QuotedText.printable(line));
+            log.warn("application {}: php: {}", application, UntrustedText.printable(line));
         }
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.database;
 
 import io.scrimplb.app.fleet.config.StoreConfig;
-import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -98,6 +98,6 @@ public final class Database {
                 .orElse("")
                 .replaceFirst("^(ERROR|FATAL): ", "")
                 .replaceFirst("\\.( Check that .*)?$", "");
-        return QuotedText.printable(line.substring(0, Math.min(line.length(), MAX_ERROR_CHARS)));
+        return UntrustedText.printable(line.substring(0, Math.min(line.length(), MAX_ERROR_CHARS)));
     }
 }

@@ -7,7 +7,7 @@ import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.fleet.database.Migrations;
-import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -137,7 +137,7 @@ final class ChangeLog {
                         ? "the previous revision stays in effect"
                         : "it has no effect")
                 + ": " + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS));
-        return new Mirror.Entry(revision.key(), latest.serial(), valid, Optional.of(QuotedText.printable(refusal)));
+        return new Mirror.Entry(revision.key(), latest.serial(), valid, Optional.of(UntrustedText.printable(refusal)));
     }
 
     private Optional<Revision> lastValid(Connection connection, DocumentKey key) throws SQLException {

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.alert;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
@@ -64,7 +65,7 @@ final class WebhookRequests {
     /** See https://docs.ntfy.sh/publish/. */
     private static HttpRequest ntfy(HttpRequest.Builder request, AlertMessage message) {
         boolean over = message.ended().isPresent();
-        return request.header("Title", ascii(message.title()))
+        return request.header("Title", UntrustedText.ascii(message.title()))
                 .header(
                         "Priority",
                         over || message.tracked().problem().severity() == Problem.Severity.WARNING ? "default" : "high")
@@ -76,12 +77,5 @@ final class WebhookRequests {
                         })
                 .POST(BodyPublishers.ofString(message.text()))
                 .build();
-    }
-
-    /**
-     * Replaces characters that are not allowed in a header. Member names are untrusted and may contain such characters.
-     */
-    private static String ascii(String text) {
-        return text.replaceAll("[^ -~]", "?");
     }
 }

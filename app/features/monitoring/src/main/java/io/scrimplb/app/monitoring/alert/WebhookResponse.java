@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
 import io.scrimplb.io.BoundedHttpClient;
+import io.scrimplb.io.UntrustedText;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -86,13 +87,11 @@ record WebhookResponse(int status, Optional<Duration> retryAfter, String text) {
         for (String secret : secrets(webhook).toList()) {
             text = text.replace(secret, "…");
         }
-        text = text.replaceAll("<[^>]*>", " ")
-                .replaceAll("[\\p{C}\\p{Z}\\s]+", " ")
-                .strip();
+        text = UntrustedText.oneLine(text.replaceAll("<[^>]*>", " "));
         if (text.isEmpty()) {
             return "";
         }
-        return " \"" + (text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text) + '"';
+        return " \"" + UntrustedText.shorten(text, MAX_CHARS + 1) + '"';
     }
 
     private static Stream<String> secrets(Webhook webhook) {

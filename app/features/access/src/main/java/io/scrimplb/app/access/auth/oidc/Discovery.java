@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.Json;
-import io.scrimplb.proxy.http.MessageExcerpt;
+import io.scrimplb.proxy.transport.MessageExcerpt;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;

@@ -8,7 +8,7 @@ import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.Backoff;
-import io.scrimplb.proxy.http.MessageExcerpt;
+import io.scrimplb.proxy.transport.MessageExcerpt;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -23,8 +23,8 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.socket.SocketApi;
@@ -268,7 +268,7 @@ public final class EngineClient implements AutoCloseable {
                 return Json.parse("");
             }
             if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
-                throw new IOException("it returned " + status + " " + QuotedText.printable(excerpt()));
+                throw new IOException("it returned " + status + " " + UntrustedText.printable(excerpt()));
             }
             return Json.parse(body.toByteArray());
         }

@@ -1,7 +1,6 @@
-package io.scrimplb.proxy.http;
+package io.scrimplb.proxy.transport;
 
 import io.netty.buffer.ByteBuf;
-import java.util.stream.Collectors;
 
 /** Makes a short, printable excerpt of a message for the log. */
 public final class MessageExcerpt {
@@ -17,7 +16,7 @@ public final class MessageExcerpt {
     private MessageExcerpt() {}
 
     /** Returns a printable excerpt of the line that begins at {@code start}, including its escaped line ending. */
-    static String ofLine(byte[] b, int start, int end) {
+    public static String ofLine(byte[] b, int start, int end) {
         StringBuilder shown = new StringBuilder();
         int at = start;
         while (at < end && at - start < MAX_BYTES) {
@@ -42,16 +41,11 @@ public final class MessageExcerpt {
 
     /**
      * Makes untrusted text safe for logs and terminals. The result is one line of printable ASCII, truncated if
-     * necessary.
+     * necessary. The other modules use {@code UntrustedText}, on which this library does not depend.
      */
     public static String ofText(String text) {
-        boolean clean = text.length() <= MAX_TEXT_CHARS && text.chars().allMatch(c -> c >= ' ' && c < 0x7f);
-        return clean
-                ? text
-                : text.chars()
-                        .limit(MAX_TEXT_CHARS)
-                        .mapToObj(c -> c >= ' ' && c < 0x7f ? Character.toString(c) : "?")
-                        .collect(Collectors.joining("", "", text.length() > MAX_TEXT_CHARS ? "…" : ""));
+        String cut = text.substring(0, Math.min(text.length(), MAX_TEXT_CHARS));
+        return cut.replaceAll("[^ -~]", "?") + (cut.length() < text.length() ? "…" : "");
     }
 
     private static void append(byte b, StringBuilder to) {
