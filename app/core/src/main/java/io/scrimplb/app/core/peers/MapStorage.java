@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.BiPredicate;
 import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -30,6 +29,11 @@ import org.jspecify.annotations.Nullable;
  * Afterwards, only the table's worker may change it, but any thread may read it.
  */
 public final class MapStorage<V> implements TableStorage<V> {
+    /** A condition on the change of one entry. */
+    public interface ChangeCondition<V> {
+        boolean test(V before, V after);
+    }
+
     /** How long a minor change may wait for the disk; see {@link #saveLaterIf}. */
     private static final Duration MINOR_SAVE_DELAY = Duration.ofSeconds(15);
 
@@ -43,7 +47,7 @@ public final class MapStorage<V> implements TableStorage<V> {
     private final List<Consumer<List<V>>> listeners = new CopyOnWriteArrayList<>();
     private Predicate<V> isExpired = entry -> false;
     private Predicate<V> countsTowardsLimit = entry -> true;
-    private BiPredicate<V, V> isMinor = (before, after) -> false;
+    private ChangeCondition<V> isMinor = (before, after) -> false;
     private final List<Budget<V>> budgets = new ArrayList<>();
     private @Nullable TableSnapshot<V> snapshot;
 
@@ -90,10 +94,8 @@ public final class MapStorage<V> implements TableStorage<V> {
     /**
      * Selects frequent changes whose loss in a crash does no harm. They are saved within 15 seconds, and {@link #saved}
      * does not wait for them.
-     *
-     * @param condition receives the entry before and after the change
      */
-    public void saveLaterIf(BiPredicate<V, V> condition) {
+    public void saveLaterIf(ChangeCondition<V> condition) {
         isMinor = condition;
     }
 

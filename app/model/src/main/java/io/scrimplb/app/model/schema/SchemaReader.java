@@ -19,7 +19,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.BinaryOperator;
 
 /**
  * Converts a document to values: applies defaults, collects all problems, and lists the effective values in the order
@@ -280,7 +279,7 @@ public final class SchemaReader {
                     problems.add(entry.keyOrigin(), path, "unknown key");
                     return;
                 }
-                BinaryOperator<String> syntax = entry.keyOrigin() instanceof ValueOrigin.Container
+                Suggestion.Syntax syntax = entry.keyOrigin() instanceof ValueOrigin.Container
                         ? (key, value) -> Values.join(path, key) + "=" + value
                         : (key, value) -> "'" + key + ": " + value + "'";
                 String hint = Suggestion.adviceAmong(written, known, syntax)

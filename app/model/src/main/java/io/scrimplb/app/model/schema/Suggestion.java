@@ -4,10 +4,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.BinaryOperator;
 
 /** Suggests the most likely correction for a misspelt word. */
 public final class Suggestion {
+    /** Writes a setting as the user would, in a file or in a label. */
+    interface Syntax {
+        String format(String key, String value);
+    }
+
     /** Maximum length of a word for which corrections are suggested. This bounds the cost of the search. */
     private static final int MAX_CHARACTERS = 100;
     /** The minimum length for a prefix or suffix match. Shorter words occur in too many other words. */
@@ -58,14 +62,13 @@ public final class Suggestion {
      * Returns advice for an unknown key that is not simply misspelt.
      *
      * @param known the keys that are valid in its place
-     * @param syntax formats a key and its value
      */
-    static Optional<String> adviceAmong(String key, Collection<String> known, BinaryOperator<String> syntax) {
+    static Optional<String> adviceAmong(String key, Collection<String> known, Syntax syntax) {
         return SYNONYMS.lines()
                 .flatMap(line -> advice(key.toLowerCase(Locale.ROOT), line).stream())
                 .map(example -> example.split("=", 2))
                 .filter(example -> known.contains(example[0]))
-                .map(example -> "write it as in " + syntax.apply(example[0], example[1]))
+                .map(example -> "write it as in " + syntax.format(example[0], example[1]))
                 .findFirst()
                 .or(() -> advice(key, ADVICE));
     }

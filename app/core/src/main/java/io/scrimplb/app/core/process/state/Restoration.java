@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,10 +69,13 @@ public final class Restoration {
      * Files that record revocations. A restore merges them instead of replacing them.
      *
      * @param names a regular expression for their paths within a state directory
-     * @param merger receives the text in the backup, which is empty if there is none, and the text on this disk. An
-     *     empty result creates no file
      */
-    public record MergedFiles(String names, BinaryOperator<String> merger) {
+    public record MergedFiles(String names, Merger merger) {
+        /** Merges two texts of a file. The first is empty if the backup has none. An empty result creates no file. */
+        public interface Merger {
+            String merge(String inBackup, String onDisk);
+        }
+
         /** For a table with one entry per line, whose reader merges repeated keys. Damaged lines are dropped. */
         public static MergedFiles ofTable(String name, SavedState.Parser<?> parser) {
             return new MergedFiles(
@@ -204,7 +206,7 @@ public final class Restoration {
                     try (InputStream in = Channels.newInputStream(opener.open(root, file))) {
                         String present = new String(in.readNBytes(Backup.MAX_BYTES), StandardCharsets.UTF_8);
                         Backup.Item restored = items.getOrDefault(name.toString(), directory.newFile(name));
-                        String text = kind.merger().apply(restored.text(), present);
+                        String text = kind.merger().merge(restored.text(), present);
                         if (!text.isEmpty()) {
                             items.put(restored.name(), restored.withText(text));
                         }

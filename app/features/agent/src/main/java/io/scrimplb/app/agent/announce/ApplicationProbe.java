@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -26,6 +25,11 @@ import org.slf4j.LoggerFactory;
  * connecting. UDP ports are looked up in the kernel's socket table. Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
+    /** Makes the connection attempts; see {@link Prober#probeAll}. */
+    interface Connector {
+        Map<InetSocketAddress, Prober.Result> probe(List<InetSocketAddress> addresses, Duration timeout);
+    }
+
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
 
@@ -34,7 +38,7 @@ final class ApplicationProbe implements AutoCloseable {
 
     private final Function<Application, List<InetSocketAddress>> addresses;
     private final Consumer<Map<Application, InetSocketAddress>> located;
-    private final BiFunction<List<InetSocketAddress>, Duration, Map<InetSocketAddress, Prober.Result>> connector;
+    private final Connector connector;
     private final Worker worker;
 
     // Accessed only on the worker thread.
@@ -48,12 +52,11 @@ final class ApplicationProbe implements AutoCloseable {
      * @param addresses returns the addresses on which an application might listen, in the order in which to try them
      * @param located receives the address at which each application last responded. For one that has never responded,
      *     it receives the first address tried
-     * @param connector makes the connection attempts; see {@link Prober#probeAll}
      */
     ApplicationProbe(
             Function<Application, List<InetSocketAddress>> addresses,
             Consumer<Map<Application, InetSocketAddress>> located,
-            BiFunction<List<InetSocketAddress>, Duration, Map<InetSocketAddress, Prober.Result>> connector,
+            Connector connector,
             Worker worker) {
         this.connector = connector;
         this.addresses = addresses;
@@ -176,7 +179,7 @@ final class ApplicationProbe implements AutoCloseable {
     private Prober.Result probe(Application application, InetSocketAddress address) {
         if (application.protocol().usesTcp()) {
             return Objects.requireNonNull(
-                    connector.apply(List.of(address), CONNECT_TIMEOUT).get(address));
+                    connector.probe(List.of(address), CONNECT_TIMEOUT).get(address));
         }
         return SocketTable.isUdpPortClosed(address) ? Prober.Result.REFUSED : Prober.Result.LISTENING;
     }

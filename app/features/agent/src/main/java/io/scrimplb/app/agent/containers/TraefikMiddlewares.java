@@ -8,18 +8,21 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 
 /**
  * Translates the middlewares of one Traefik router into filters. A filter is written as the labels below {@code
  * scrimp.filters.N}. Refusals never quote the value of an option, because it may be a secret.
  */
 final class TraefikMiddlewares {
+    /** Receives each middleware that has no translation. */
+    interface Refusals {
+        void add(String middleware, String reason);
+    }
 
     private static final String FORWARD_PASSWORD = "auth.forward-password";
     private static final String REALM = "auth.realm";
 
-    private final BiConsumer<String, String> refusals;
+    private final Refusals refusals;
     private final List<Map<String, String>> protection = new ArrayList<>();
     private final List<Map<String, String>> rewrites = new ArrayList<>();
     private final List<Map<String, String>> mapped = new ArrayList<>();
@@ -29,8 +32,7 @@ final class TraefikMiddlewares {
     private boolean redirects;
     private boolean permanent;
 
-    /** @param refusals receives the name of each middleware that has no translation, and the reason */
-    TraefikMiddlewares(BiConsumer<String, String> refusals) {
+    TraefikMiddlewares(Refusals refusals) {
         this.refusals = refusals;
     }
 
@@ -65,13 +67,13 @@ final class TraefikMiddlewares {
         };
 
         for (String option : options.left()) {
-            refusals.accept(name, kind + "." + option + " is not supported");
+            refusals.add(name, kind + "." + option + " is not supported");
         }
         if (!fault.isEmpty() && options.left().isEmpty()) {
-            refusals.accept(name, kind + fault);
+            refusals.add(name, kind + fault);
         }
         for (String option : all.left()) {
-            refusals.accept(name, option + " is not valid, because a middleware must be of exactly one kind");
+            refusals.add(name, option + " is not valid, because a middleware must be of exactly one kind");
         }
     }
 

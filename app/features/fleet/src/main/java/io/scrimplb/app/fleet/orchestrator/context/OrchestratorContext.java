@@ -20,8 +20,6 @@ import java.util.function.Supplier;
  *
  * @param cluster supplies the cluster membership; called only once the load balancer has started
  * @param leaveOutOfDns temporarily removes a load balancer from DNS, given its ID and a duration
- * @param divideChecks redistributes the work of health checking, given the IDs of all orchestrators and of the active
- *     ones; see {@link io.scrimplb.app.routing.health.SharedHealthChecks#follow}
  */
 public record OrchestratorContext(
         Peers peers,
@@ -30,9 +28,13 @@ public record OrchestratorContext(
         Supplier<Status> status,
         MemberConditions conditions,
         BiConsumer<String, Duration> leaveOutOfDns,
-        BiConsumer<Set<String>, Set<String>> divideChecks,
+        CheckDivider checks,
         Consumer<ClusterEvent> events,
         Credentials credentials) {
+    /** Redistributes the work of health checking; see {@link io.scrimplb.app.routing.health.SharedHealthChecks#follow}. */
+    public interface CheckDivider {
+        void divide(Set<String> orchestratorIds, Set<String> activeIds);
+    }
 
     /** Issues the credentials with which new machines join the cluster. */
     @FunctionalInterface

@@ -170,7 +170,7 @@ public final class Orchestrator implements AutoCloseable {
                         .filter(id -> round || !roles.isSettled() || orchestrators.contains(id))
                         .toList(),
                 new OrchestratorTopics.Heartbeat(rank(), local.map(PrimaryLedgerStore::copy)));
-        context.divideChecks().accept(orchestrators, Set.copyOf(roles.workers()));
+        context.checks().divide(orchestrators, Set.copyOf(roles.workers()));
         List<Member> share = view.members().stream()
                 .filter(member -> round && roles.owns(member.id()))
                 .toList();
@@ -193,7 +193,7 @@ public final class Orchestrator implements AutoCloseable {
     private void withdraw() {
         master = false;
         status.withdraw();
-        context.divideChecks().accept(Set.of(), Set.of());
+        context.checks().divide(Set.of(), Set.of());
     }
 
     /**
