@@ -174,8 +174,8 @@ public final class AnnouncementExchange {
     private void deliver(Member to, WireMessage message) {
         if (!isSelf(to)) {
             messages.send(to, codec.encode(message));
-        } else if (message instanceof WireMessage.Condition told) {
-            events.conditionChanged(to, told.condition());
+        } else if (message instanceof WireMessage.Condition update) {
+            events.conditionChanged(to, update.condition());
         } else {
             passOn(to, message);
         }
@@ -185,8 +185,8 @@ public final class AnnouncementExchange {
     private void passOn(Member sender, WireMessage message) {
         if (message instanceof WireMessage.Report report) {
             events.reported(sender, report.problems());
-        } else if (message instanceof WireMessage.OwnProblems told) {
-            events.problemsChanged(sender, told.problems());
+        } else if (message instanceof WireMessage.OwnProblems update) {
+            events.problemsChanged(sender, update.problems());
         } else if (message instanceof WireMessage.PeerMessage note) {
             events.received(sender, note.topic(), note.content());
         } else if (message instanceof WireMessage.Progress progress) {
@@ -327,8 +327,8 @@ public final class AnnouncementExchange {
                 // ours has been sent, repeat any pending drain request.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
-        } else if (message instanceof WireMessage.Condition told) {
-            backends.condition(sender.id(), told.sequence(), told.condition())
+        } else if (message instanceof WireMessage.Condition update) {
+            backends.condition(sender.id(), update.sequence(), update.condition())
                     .ifPresent(condition -> events.conditionChanged(sender, condition));
         } else if (message instanceof WireMessage.RelayedAnnouncement knowledge) {
             backends.reportedByOther(knowledge.memberId(), knowledge.announcement(), knowledge.facts())

@@ -102,13 +102,13 @@ public final class BackendTable {
      * <p>Returns empty if the report is outdated or the backend's announcement has not arrived yet. Nothing is lost,
      * because backends repeat these reports.
      */
-    public Optional<BackendCondition> condition(String id, long sequence, BackendCondition told) {
+    public Optional<BackendCondition> condition(String id, long sequence, BackendCondition condition) {
         Backend backend = backends.get(id);
         if (backend == null || backend.known == null || sequence <= backend.conditionSequence) {
             return Optional.empty();
         }
         backend.conditionSequence = sequence;
-        return Optional.of(told);
+        return Optional.of(condition);
     }
 
     public Optional<Known> known(String id) {

@@ -9,7 +9,7 @@ final class OwnAnnouncement {
     /** The highest revision that a caller has requested. Requests with a lower revision are outdated. */
     private long lastRequested;
 
-    /** Replaces the announcement unless the request is outdated, and returns whether the load balancers must be told. */
+    /** Replaces the announcement unless the request is outdated, and returns whether the load balancers must be notified. */
     boolean announce(MemberDocument requested) {
         if (requested.revision() < lastRequested) {
             return false;

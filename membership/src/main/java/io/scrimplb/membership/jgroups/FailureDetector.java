@@ -169,7 +169,7 @@ final class FailureDetector extends Protocol {
     void heardFrom(Address member) {
         silences.received(member);
         if (suspects.remove(member)) {
-            // The suspicion is either still being verified, or has already been passed on.
+            // The suspicion is either still being verified, or has already been reported.
             getProtocolStack()
                     .<VERIFY_SUSPECT2>findProtocol(VERIFY_SUSPECT2.class)
                     .unsuspect(member);

@@ -141,7 +141,7 @@ final class SeedDiscovery extends Discovery {
         if (!initial) {
             return super.findMembers(members, initial, async, timeout);
         }
-        // Keep searching until we find a cluster or are told to stop. JGroups passes its join timeout here, but we do
+        // Keep searching until we find a cluster or are stopped. JGroups passes its join timeout here, but we do
         // not want a time limit on the search.
         long pause = PAUSE_MILLIS;
         long started = System.nanoTime();

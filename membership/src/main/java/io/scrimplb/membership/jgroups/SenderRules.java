@@ -27,7 +27,7 @@ import org.jgroups.util.ByteArrayDataOutputStream;
 /**
  * Decides which messages JGroups gets to see, by the role that the sender's certificate allows. Thread-safe.
  *
- * <p>JGroups believes every member. Here, a backend may speak only to load balancers, and only about itself. Every
+ * <p>JGroups believes every member. Here, a backend may send messages only to load balancers, and only about itself. Every
  * entry of a view has therefore been authenticated by a load balancer.
  */
 final class SenderRules {

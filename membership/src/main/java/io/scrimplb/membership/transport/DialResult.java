@@ -24,7 +24,7 @@ public record DialResult(Outcome outcome, String detail) {
         NO_ANSWER,
         /** The address is this process. */
         ITSELF,
-        /** The peer does not speak the cluster protocol. */
+        /** The peer does not support the cluster protocol. */
         NOT_A_MEMBER,
         /** The peer belongs to a different cluster. The {@code detail} field holds that cluster's name. */
         OTHER_CLUSTER,

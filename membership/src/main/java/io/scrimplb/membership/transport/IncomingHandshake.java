@@ -12,7 +12,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between a stranger and the TLS library until the handshake ends. It passes on only complete records, after
+ * Stands between a stranger and the TLS library until the handshake ends. It forwards only complete records, after
  * checking each ClientHello and waiting in the {@link HandshakeQueue}. Input therefore waits as plain bytes, which
  * {@link ProtocolDetector} limits, rather than in parsed form. Runs on the event loop.
  */

@@ -70,7 +70,7 @@ public interface ClientStream {
         return null;
     }
 
-    /** Returns whether an endpoint's RST_STREAM should be passed on to the client through {@link #reset}. */
+    /** Returns whether an endpoint's RST_STREAM should be forwarded to the client through {@link #reset}. */
     default boolean takesReset() {
         return false;
     }

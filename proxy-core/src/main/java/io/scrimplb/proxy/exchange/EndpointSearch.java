@@ -56,7 +56,7 @@ public final class EndpointSearch {
     private Duration connectTimeout = Duration.ZERO;
     private LocalReply lastFailure = LocalReply.NO_ENDPOINT;
 
-    /** Whether the request told the endpoint to close the connection afterwards. */
+    /** Whether the request asked the endpoint to close the connection afterwards. */
     private boolean askedToClose;
 
     /** Whether the request requires a new connection instead of a pooled connection. */
@@ -228,7 +228,7 @@ public final class EndpointSearch {
         if (attempt.waitForEndpoint(wakeUp)) {
             return null;
         }
-        // A parent load balancer is told at once, because it may have another child to try.
+        // A parent load balancer is notified at once, because it may have another child to try.
         if (!treeRetry.isFromParent() && attempt.waitForWithdrawal(wakeUp)) {
             return null;
         }

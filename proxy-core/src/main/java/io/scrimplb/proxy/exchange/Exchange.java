@@ -837,7 +837,7 @@ public final class Exchange {
     }
 
     /**
-     * Rescues a request from an unresponsive endpoint by resending it elsewhere, if that is safe. The request fails
+     * Resends the request elsewhere if its endpoint is unresponsive, and if that is safe. The request fails
      * only as a last resort, when its endpoint is both unreachable and no longer configured.
      *
      * @return true if the request was resent or has failed, false if it keeps waiting
@@ -1119,7 +1119,7 @@ public final class Exchange {
             return resources;
         }
 
-        /** Sets how to connect to endpoints that speak a protocol. Call before the first exchange. */
+        /** Sets how to connect to endpoints that use a protocol. Call before the first exchange. */
         public void setConnector(EndpointProtocol protocol, Connector by) {
             connectors.put(protocol, by);
         }

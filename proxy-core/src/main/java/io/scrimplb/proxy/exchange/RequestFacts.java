@@ -30,7 +30,7 @@ public final class RequestFacts {
     private int requestIdLength;
 
     /**
-     * Whether the client speaks HTTP/1.1 or later. An HTTP/1.0 client does not understand chunked bodies, interim
+     * Whether the client uses HTTP/1.1 or later. An HTTP/1.0 client does not understand chunked bodies, interim
      * responses or trailers.
      */
     public boolean atLeastHttp11;
@@ -118,7 +118,7 @@ public final class RequestFacts {
 
     /**
      * Records whether a parent load balancer sent the request, and which client address to forward. In a chain, only
-     * the outermost load balancer can identify the client. The others pass that address on unchanged.
+     * the outermost load balancer can identify the client. The others forward that address unchanged.
      */
     void recordForwarding(boolean sentByParent, Upstream to, InetAddress client, boolean trusted) {
         fromParent = sentByParent;

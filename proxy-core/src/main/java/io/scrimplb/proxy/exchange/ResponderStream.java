@@ -223,7 +223,7 @@ public final class ResponderStream implements EndpointStream {
         try {
             return Objects.requireNonNullElse(chunks.take(encoded, TightAllocator.INSTANCE), Unpooled.EMPTY_BUFFER);
         } catch (MalformedBodyException e) {
-            throw new IllegalStateException("the exchange has passed on an invalid chunk", e);
+            throw new IllegalStateException("the exchange has forwarded an invalid chunk", e);
         } finally {
             encoded.release();
         }

@@ -106,8 +106,8 @@ public final class Explainer {
                 return;
             }
         } else if (tls || request.scheme().equals("tcp")) {
-            String speaks = tls ? "https" : "http";
-            steps.end(LocalReply.badRequest("this port expects " + speaks + ", but the request was sent "
+            String scheme = tls ? "https" : "http";
+            steps.end(LocalReply.badRequest("this port expects " + scheme + ", but the request was sent "
                     + (tls ? "in clear text" : "as raw TCP")));
             steps.advise(listeners.elsewhere(request));
             return;

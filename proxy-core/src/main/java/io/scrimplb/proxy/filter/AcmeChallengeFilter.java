@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the HTTP-01 challenges (RFC 8555, 8.3) with which a CA verifies control of a domain. Requests with an unknown
- * token are passed on, since an application may obtain its own certificates.
+ * token are forwarded, since an application may obtain its own certificates.
  */
 public final class AcmeChallengeFilter implements RequestFilter {
     /** The path prefix under which the CA requests challenges. */

@@ -336,7 +336,7 @@ public final class H1ClientConnection extends SweepableHandler {
      * Continues after a response, by either reading the next request or closing the connection.
      *
      * @param requestRead whether the whole request has been read
-     * @param persistent whether the client was told that the connection stays open
+     * @param persistent whether the response announced that the connection stays open
      */
     void responseEnded(boolean requestRead, boolean persistent) {
         if (phase == Phase.GONE) {

@@ -100,7 +100,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     /**
-     * Creates a plaintext connection for a client that speaks HTTP/2 from the start (RFC 9113, 3.3). The HTTP/1.1
+     * Creates a plaintext connection for a client that uses HTTP/2 from the start (RFC 9113, 3.3). The HTTP/1.1
      * parser has already consumed the first two lines of the HTTP/2 preface.
      */
     public static H2ClientConnection priorKnowledge(H2Resources h2, ListenerHandle listener) {

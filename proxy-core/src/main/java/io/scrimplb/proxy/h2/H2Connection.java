@@ -121,7 +121,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     /** Called when either side has closed a stream. */
     abstract void streamClosed();
 
-    /** Passes frames on after Netty's codec has checked them against the state of their streams. */
+    /** Dispatches frames after Netty's codec has checked them against the state of their streams. */
     private final class Frames extends Http2FrameAdapter {
         @Override
         public void onHeadersRead(

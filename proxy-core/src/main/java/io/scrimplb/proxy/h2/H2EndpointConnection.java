@@ -176,7 +176,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         waiting.add(exchange);
     }
 
-    /** Fails all waiting exchanges because the connection could not be established or does not speak HTTP/2. */
+    /** Fails all waiting exchanges because the connection could not be established or does not support HTTP/2. */
     void connectFailed(Throwable cause) {
         closing = true;
         pool.remove(this);

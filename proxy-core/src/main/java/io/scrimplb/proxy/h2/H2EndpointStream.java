@@ -289,7 +289,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
     }
 
-    /** Ends the exchange after the whole response was passed on. */
+    /** Ends the exchange after the whole response was forwarded. */
     private void finish(Exchange current, StreamInput in) {
         if (callFailed) {
             current.callFailed();

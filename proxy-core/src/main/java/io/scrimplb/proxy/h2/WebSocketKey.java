@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Generates {@code Sec-WebSocket-Key} and verifies {@code Sec-WebSocket-Accept} (RFC 6455, 4.1 and 4.2.2). HTTP/2
- * clients do not use these headers, so the proxy handles them when the endpoint speaks HTTP/1.1. The key need not be
+ * clients do not use these headers, so the proxy handles them when the endpoint uses HTTP/1.1. The key need not be
  * secret.
  */
 final class WebSocketKey {

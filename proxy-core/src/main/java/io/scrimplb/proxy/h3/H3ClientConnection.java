@@ -372,7 +372,7 @@ final class H3ClientConnection extends SweepableHandler
             return;
         }
         // quiche does not resend all that was lost on an old path, so a transfer could hang instead of failing. The
-        // client can be told only after it has had time to validate its new path.
+        // client can be notified only after it has had time to validate its new path.
         if (interrupted && isBusy() && nowNanos - interruptedNanos > progress.reactionNanos()) {
             abort();
             return;
@@ -610,7 +610,7 @@ final class H3ClientConnection extends SweepableHandler
     }
 
     /**
-     * Passes on only the first {@code MAX_BYTES} of an HTTP/3 client's unidirectional stream. This bounds memory use, since
+     * Forwards only the first {@code MAX_BYTES} of an HTTP/3 client's unidirectional stream. This bounds memory use, since
      * Netty's decoders buffer input without limit after an error.
      *
      * <p>Discarding the rest is safe. We need only the stream type and the settings, which come first, because server push

@@ -37,7 +37,7 @@ public final class HeaderField {
     public static final int X_REQUEST_ID = 14;
 
     /**
-     * The {@code Forwarded} header, or an {@code X-Forwarded-*} header that has no constant of its own. It is passed on
+     * The {@code Forwarded} header, or an {@code X-Forwarded-*} header that has no constant of its own. It is forwarded
      * only if it comes from a trusted peer.
      */
     public static final int OTHER_FORWARDING = 15;

@@ -23,7 +23,7 @@ public final class IdentityHeaders {
 
         /**
          * A Scrimp load balancer in front of this one. It may send well-known identity headers such as {@code
-         * Remote-User}. Custom identity headers are not trusted, because the parent may have passed them on from a
+         * Remote-User}. Custom identity headers are not trusted, because the parent may have forwarded them from a
          * client unchecked.
          */
         PARENT,

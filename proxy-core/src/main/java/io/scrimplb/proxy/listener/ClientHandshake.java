@@ -116,7 +116,7 @@ final class ClientHandshake extends SweepableHandler {
             resources.loop().memory().charge(shown.memoryBytes());
         }
         TlsSession session = new TlsSession(version, protocol == null ? "" : protocol, shown);
-        // Use HTTP/2 only if it was negotiated through ALPN. A client without ALPN speaks HTTP/1.1.
+        // Use HTTP/2 only if it was negotiated through ALPN. A client without ALPN uses HTTP/1.1.
         ChannelHandler protocolHandler = session.protocol().equals(ApplicationProtocolNames.HTTP_2)
                 ? H2ClientConnection.agreed(resources.h2(), listener, session)
                 : new H1ClientConnection(resources.h1(), listener, session);

@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The PROXY specification forbids such auto-detection, because any client could then send a header with a forged
  * address. We avoid that risk by installing this handler only on connections from trusted peers. Those peers, in turn,
- * must never pass on a PROXY header that a client wrote.
+ * must never forward a PROXY header that a client wrote.
  */
 final class ProxyHeaderReader extends SweepableHandler {
     /** How long to wait for a PROXY header on a connection that has not sent anything yet. */
     enum Wait {
         /**
          * Wait until the first bytes arrive, and close the connection if none do within the idle timeout. This is for
-         * HTTP and TLS, where the client always speaks first.
+         * HTTP and TLS, where the client always sends first.
          */
         FOR_THE_CLIENT,
         /**
          * Wait up to {@link #SILENCE_NANOS}, then assume that there is no header. Used for TCP sessions that need the
-         * client's address. The timeout is needed because in some protocols the server speaks first.
+         * client's address. The timeout is needed because in some protocols the server sends first.
          */
         FOR_A_WHILE,
         /**

@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param headers custom identity headers to strip in addition to the well-known ones
  * @param proxies the CIDR ranges that may send identity headers. Being a {@linkplain ProxySpec#trustedProxies trusted
- *     proxy} is not enough, because most proxies pass on forged headers
+ *     proxy} is not enough, because most proxies forward forged headers
  */
 public record IdentitySpec(List<String> headers, List<String> proxies) {
     /**

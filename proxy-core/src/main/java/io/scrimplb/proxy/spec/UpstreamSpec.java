@@ -29,7 +29,7 @@ public record UpstreamSpec(
         filters = List.copyOf(filters);
     }
 
-    /** An upstream that speaks HTTP/1.1 in clear text. */
+    /** An upstream that uses HTTP/1.1 in clear text. */
     public UpstreamSpec(String name, BalancePolicy policy, List<EndpointSpec> endpoints) {
         this(name, policy, endpoints, ConnectionSpec.HTTP);
     }

@@ -11,7 +11,7 @@ public enum HandshakeResult {
     MALFORMED("malformed"),
     /** The proxy has no certificate for the name. */
     NO_CERTIFICATE("no-certificate"),
-    /** The client offers only application protocols that the proxy does not speak (ALPN). */
+    /** The client offers only application protocols that the proxy does not support (ALPN). */
     NO_PROTOCOL("no-protocol"),
     /**
      * The client and the proxy have no TLS version, cipher or key exchange group in common, or the client rejected the

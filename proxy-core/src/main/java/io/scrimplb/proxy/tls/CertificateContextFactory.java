@@ -54,10 +54,10 @@ final class CertificateContextFactory {
     /**
      * Creates the context for a certificate.
      *
-     * @param spoken application protocols (ALPN), in order of preference
+     * @param protocols application protocols (ALPN), in order of preference
      */
-    SslContext context(CertificateSpec certificate, List<String> spoken) throws SSLException {
-        SslContext context = build(builder(certificate, spoken).sessionCacheSize(MAX_SESSIONS));
+    SslContext context(CertificateSpec certificate, List<String> protocols) throws SSLException {
+        SslContext context = build(builder(certificate, protocols).sessionCacheSize(MAX_SESSIONS));
         renewTicketKeys(context);
         return context;
     }
@@ -68,9 +68,10 @@ final class CertificateContextFactory {
      * <p>The context does not use the shared session ticket keys. Otherwise, a client could skip the certificate
      * request by resuming a session from another context.
      */
-    SslContext askingContext(CertificateSpec certificate, List<String> spoken) {
-        SslContextBuilder builder =
-                builder(certificate, spoken).clientAuth(ClientAuth.OPTIONAL).sessionCacheSize(MAX_SESSIONS_WITH_CHAINS);
+    SslContext askingContext(CertificateSpec certificate, List<String> protocols) {
+        SslContextBuilder builder = builder(certificate, protocols)
+                .clientAuth(ClientAuth.OPTIONAL)
+                .sessionCacheSize(MAX_SESSIONS_WITH_CHAINS);
         if (engine == TlsLibrary.OPENSSL) {
             builder.option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, ClientCertificate.MAX_CHAIN_BYTES);
         }
@@ -85,15 +86,15 @@ final class CertificateContextFactory {
      * Creates the context for a certificate that was issued on demand. May be called from any thread, and therefore does
      * not use the shared session ticket keys.
      */
-    SslContext onDemandContext(CertificateSpec certificate, List<String> spoken) {
+    SslContext onDemandContext(CertificateSpec certificate, List<String> protocols) {
         try {
-            return build(builder(certificate, spoken).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
+            return build(builder(certificate, protocols).sessionCacheSize(OnDemandCertificates.MAX_SESSIONS));
         } catch (SSLException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private SslContextBuilder builder(CertificateSpec certificate, List<String> spoken) {
+    private SslContextBuilder builder(CertificateSpec certificate, List<String> protocols) {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
         if (engine == TlsLibrary.OPENSSL) {
             // Cache the parsed key, which would otherwise be parsed again for each handshake.
@@ -103,7 +104,7 @@ final class CertificateContextFactory {
                 .sslProvider(engine.provider())
                 .trustManager(new DeferredTrust())
                 .sessionTimeout(TicketKeys.ROTATION.toSeconds());
-        return TlsParameters.apply(builder, engine, spoken);
+        return TlsParameters.apply(builder, engine, protocols);
     }
 
     private static SslContext build(SslContextBuilder builder) throws SSLException {

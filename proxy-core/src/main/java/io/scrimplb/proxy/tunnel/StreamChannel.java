@@ -67,10 +67,10 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
     private long client;
 
     /** Number of buffers at the head of the write queue that have been passed to the tunnel thread. */
-    private int passedOn;
+    private int submittedBuffers;
 
     /**
-     * These three fields record how the stream has ended. The handlers are told only after they have read all buffered
+     * These three fields record how the stream has ended. The handlers are notified only after they have read all buffered
      * data.
      */
     private boolean inputEnds;
@@ -244,7 +244,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
             if (queue == null) {
                 return;
             }
-            passedOn--;
+            submittedBuffers--;
             queue.remove();
         }
     }
@@ -319,11 +319,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel, Unre
 
             @Override
             public boolean processMessage(Object buffer) {
-                return index++ < passedOn || fresh.add(((ByteBuf) buffer).retain());
+                return index++ < submittedBuffers || fresh.add(((ByteBuf) buffer).retain());
             }
         });
         if (!fresh.isEmpty()) {
-            passedOn += fresh.size();
+            submittedBuffers += fresh.size();
             to.write(fresh);
         }
     }

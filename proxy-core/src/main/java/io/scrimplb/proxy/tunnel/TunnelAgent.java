@@ -67,7 +67,7 @@ public final class TunnelAgent implements AutoCloseable {
     private boolean stopping;
 
     /**
-     * @param handshake adds the TLS handlers to a new channel; they must not pass on any data until the peer has
+     * @param handshake adds the TLS handlers to a new channel; they must not forward any data until the peer has
      *     authenticated as a load balancer
      * @param destinations maps a requested target to its local destination, and so defines everything that a tunnel can
      *     reach; must not block

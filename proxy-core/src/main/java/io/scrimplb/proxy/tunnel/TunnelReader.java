@@ -14,7 +14,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.function.IntConsumer;
 
 /**
- * Reads the frames of a tunnel connection. DATA payloads are passed on as they arrive, without being assembled or
+ * Reads the frames of a tunnel connection. DATA payloads are delivered as they arrive, without being assembled or
  * copied, and Netty decodes all other frames. Tunnels do not use padding, push or CONTINUATION frames. Confined to the
  * tunnel thread.
  */

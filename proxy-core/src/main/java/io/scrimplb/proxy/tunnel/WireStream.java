@@ -45,7 +45,7 @@ final class WireStream {
     private final ArrayDeque<ByteBuf> unsent = new ArrayDeque<>(2);
     private long unsentBytes;
 
-    /** The number of completed writes that the channel has not been told about yet. */
+    /** The number of completed writes that the channel has not been notified of yet. */
     private int sentBuffers;
 
     /**

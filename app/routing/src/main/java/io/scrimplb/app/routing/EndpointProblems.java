@@ -145,7 +145,7 @@ public final class EndpointProblems {
      */
     public record Reason(String text, boolean unreachable) {
         /**
-         * Returns the reason as text. An unreachable UDP endpoint gets its own wording, because the usual text speaks
+         * Returns the reason as text. An unreachable UDP endpoint gets its own wording, because the usual text talks
          * of connections.
          */
         public String describe(boolean udp) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_DEFAULT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.peers.Codec;
@@ -60,7 +61,7 @@ public final class SavedBackends {
      * A saved backend.
      *
      * @param lastSeen when the backend was last in the cluster; null if it was still a member when the file was written
-     * @param told the backend's announcement of its applications, encoded as in messages between load balancers
+     * @param announcement the backend's applications, encoded as in messages between load balancers
      * @param balancer whether the member is another load balancer with applications of its own
      * @param own false in newly written files. Older files also stored the load balancer's own applications, and marked
      *     that entry with true
@@ -71,7 +72,7 @@ public final class SavedBackends {
             String name,
             String address,
             int port,
-            JsonNode told,
+            @JsonProperty("told") JsonNode announcement,
             @JsonInclude(NON_DEFAULT) boolean balancer,
             @JsonInclude(NON_DEFAULT) boolean own) {}
 
@@ -142,9 +143,9 @@ public final class SavedBackends {
                 .toList();
         for (SavedBackend backend : trustedFirst) {
             Member member = backend.member();
-            JsonNode told = codec.toTree(new WireMessage.RelayedAnnouncement(
+            JsonNode relayed = codec.toTree(new WireMessage.RelayedAnnouncement(
                     member.id(), AnnouncementCodec.encode(backend.announcement()), backend.facts()));
-            int size = Json.bytes(told).length;
+            int size = Json.bytes(relayed).length;
             if (size <= room) {
                 room -= size;
                 String address = member.address().getAddress().getHostAddress();
@@ -153,7 +154,7 @@ public final class SavedBackends {
                         member.name(),
                         address,
                         member.address().getPort(),
-                        told,
+                        relayed,
                         member.role() == Role.LOAD_BALANCER,
                         false));
             }
@@ -188,16 +189,18 @@ public final class SavedBackends {
 
     private Optional<SavedBackend> toBackend(Entry entry, Instant lastSeen) {
         InetAddress address = IpLiteral.parse(entry.address()).orElse(null);
-        WireMessage.RelayedAnnouncement told = codec.readRelayed(entry.told()).orElse(null);
-        if (address == null || told == null) {
+        WireMessage.RelayedAnnouncement relayed =
+                codec.readRelayed(entry.announcement()).orElse(null);
+        if (address == null || relayed == null) {
             return Optional.empty();
         }
         Role role = entry.balancer() ? Role.LOAD_BALANCER : Role.BACKEND;
-        Member member = new Member(told.memberId(), entry.name(), role, new InetSocketAddress(address, entry.port()));
+        Member member =
+                new Member(relayed.memberId(), entry.name(), role, new InetSocketAddress(address, entry.port()));
         return Optional.of(new SavedBackend(
                 member,
-                AnnouncementCodec.decode(told.announcement(), told.facts().claims()),
-                told.facts(),
+                AnnouncementCodec.decode(relayed.announcement(), relayed.facts().claims()),
+                relayed.facts(),
                 lastSeen));
     }
 }

@@ -35,7 +35,7 @@ public final class WatchedHosts implements AutoCloseable {
 
     /**
      * How long an address on a container network outlasts a lookup that does not return. The engine answers at once for a
-     * running container, but passes other names on to a name server that may be slow.
+     * running container, but forwards other names to a name server that may be slow.
      */
     static final Duration CONTAINER_WAIT = Duration.ofMillis(500);
 

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PROXY protocol header. A proxy sends it at the start of a connection to pass on the client's address. See
+ * A PROXY protocol header. A proxy sends it at the start of a connection to convey the client's address. See
  * haproxy.org, "The PROXY protocol, versions 1 and 2", 2020/03/05.
  *
  * @param client the client's address, or null if not given

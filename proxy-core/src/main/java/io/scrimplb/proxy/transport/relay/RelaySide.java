@@ -73,7 +73,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
         reads = RelayBufferAllocator.of(from, to, loop);
     }
 
-    /** Passes on data that was read earlier. Takes ownership of it. */
+    /** Forwards data that was read earlier. Takes ownership of it. */
     void inject(ByteBuf early) {
         if (early.isReadable()) {
             forward(early);

@@ -119,7 +119,7 @@ final class ScrimpProgram {
         // Turn off combined short options. Otherwise a typo such as "-config-file" would be read as "-c" with the value
         // "onfig-file".
         program.setPosixClusteredShortOptionsAllowed(false);
-        // "scrimp deploy" passes its arguments on to a command such as curl, which has its own @FILE syntax. Keep
+        // "scrimp deploy" forwards its arguments to a command such as curl, which has its own @FILE syntax. Keep
         // picocli from expanding those arguments.
         program.setExpandAtFiles(!first.equals("deploy"));
         program.setParameterExceptionHandler(new UsageErrors());

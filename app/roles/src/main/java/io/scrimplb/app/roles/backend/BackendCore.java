@@ -94,7 +94,7 @@ public final class BackendCore {
         this.cluster = new BackendMembership(loaded, identity, context.metrics(), files);
         this.status = new BackendStatus(
                 () -> applications().announcement(), settings.secured(), ClusterSetup.claims(settings));
-        // Grant API tokens only read access. Backends are not told about revocations, so a revoked token may still be
+        // Grant API tokens only read access. Backends are not notified of revocations, so a revoked token may still be
         // accepted here.
         this.admin = new AdminAddress(
                 loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);

@@ -177,7 +177,7 @@ final class EndpointFindings {
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
     }
 
-    /** Returns the endpoint failures found so far, to be passed on to the next evaluation. */
+    /** Returns the endpoint failures found so far, for the next evaluation. */
     Map<String, Failure> failures() {
         return failures;
     }

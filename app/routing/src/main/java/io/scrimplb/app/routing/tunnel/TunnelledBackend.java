@@ -239,7 +239,7 @@ final class TunnelledBackend {
                         .toList());
         if (isAnyDirect()) {
             // We can reach the backend directly, but other load balancers may not be able to. Keep the backend marked
-            // as tunnelled, so that its direct address is not passed on to them.
+            // as tunnelled, so that its direct address is not relayed to them.
             next.announced(
                     member,
                     announcement.via(direct.orElseThrow().getHostAddress(), applications, announcement.tunnel()),

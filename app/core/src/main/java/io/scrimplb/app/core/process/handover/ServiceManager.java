@@ -54,7 +54,7 @@ public final class ServiceManager {
 
     /**
      * Records that a replacement has failed for a reason that a restart would overcome. The script {@code run-role}
-     * looks for this marker beside the PID file, because {@code systemctl reload} does not pass on an exit code.
+     * looks for this marker beside the PID file, because {@code systemctl reload} does not return an exit code.
      *
      * @param environment the environment variables of this process
      */

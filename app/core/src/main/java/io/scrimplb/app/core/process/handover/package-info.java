@@ -53,7 +53,7 @@
  *
  * <p><b>Versions.</b> The value of {@code protocol} is {@value
  * io.scrimplb.app.core.process.handover.HandoverConnection#PROTOCOL}. It changes only if a process that follows the
- * older protocol would cause harm; the running process then refuses the handover. All other state is passed on through
+ * older protocol would cause harm; the running process then refuses the handover. All other state is transferred through
  * the files in {@code state-dir}, as in a restart.
  *
  * <p><b>Security.</b> The socket's directory has mode 0700, and each process also verifies that the other runs as the

@@ -35,7 +35,7 @@ final class CredentialTable {
     static final int MAX_ENTRIES = 2_000;
 
     /**
-     * How long an entry is kept after it expires. During this time, anyone who presents the credential is told that it
+     * How long an entry is kept after it expires. During this time, anyone who presents the credential learns that it
      * has expired, not that it is unknown.
      */
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);

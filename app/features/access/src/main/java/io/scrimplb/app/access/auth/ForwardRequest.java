@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * Describes a client's request to the external service that decides whether to allow it (forward auth). The description
  * is taken from the original request, so filters cannot alter it.
  *
- * <p>Incoming headers such as {@code X-Original-URL} are not passed on, even if they come from a trusted proxy. They
+ * <p>Incoming headers such as {@code X-Original-URL} are not forwarded, even if they come from a trusted proxy. They
  * could trick the service into authorizing a different URL or method.
  *
  * @param authority the lower-case host without a trailing dot, plus the port if the client specified it

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Stops a {@link Service} when its applications are idle, and starts it again when requests are waiting.
  *
- * <p>Stopping takes two steps, so that no request is cut off. First, the load balancers are told to queue new requests
+ * <p>Stopping takes two steps, so that no request is cut off. First, the load balancers are asked to queue new requests
  * instead of forwarding them. The service is stopped only after each has confirmed that its earlier requests have
  * finished.
  *
@@ -103,7 +103,7 @@ final class Sleeper {
     private boolean lookDue = true;
     private HealthWait health;
 
-    /** The time at which this process told the service to start. Null if something else started the service. */
+    /** The time at which this process started the service. Null if something else started the service. */
     private @Nullable Long startedNanos;
 
     private boolean wanted;

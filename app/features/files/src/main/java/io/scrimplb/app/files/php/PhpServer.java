@@ -233,7 +233,7 @@ public final class PhpServer {
         hosts.close();
     }
 
-    /** Tries the addresses in order, and passes on the successful attempt or else the last. */
+    /** Tries the addresses in order, and reports the successful attempt or else the last. */
     private static void connectToAny(LoopCall call, List<InetSocketAddress> hosts, Consumer<ChannelFuture> result) {
         ChannelFuture attempt = bootstrap(call, call.socketApi()::client).connect(hosts.get(0));
         var unused = attempt.addListener(done -> {

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Turns the output of a script into the response. Output is passed on as soon as the client can take it, so streaming
+ * Turns the output of a script into the response. Output is forwarded as soon as the client can take it, so streaming
  * works. Output that the client cannot take yet is spooled, so that the script can finish.
  *
  * <p>{@link #deliver} writes to the client and must be run through {@code LoopCall.execute}. The other methods may be

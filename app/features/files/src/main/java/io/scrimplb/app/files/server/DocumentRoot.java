@@ -115,7 +115,7 @@ final class DocumentRoot {
     /**
      * Resolves the application's directory to its real path.
      *
-     * @param refusals is told why a path was refused, if the cause may be a configuration mistake
+     * @param refusals receives the reason why a path was refused, if the cause may be a configuration mistake
      * @throws IOException if the directory is missing or is outside the allowed directories
      */
     DocumentRoot(LocalTarget.Directory settings, Consumer<Problem> refusals) throws IOException {

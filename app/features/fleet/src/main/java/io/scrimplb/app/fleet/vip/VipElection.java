@@ -348,7 +348,7 @@ final class VipElection {
         // traffic back.
         boolean lastResort = orphaned && !fit && !draining && probes && !reminders.isEmpty();
         // Check whether we are first in line for the virtual IP. We normally listen for a short time before deciding,
-        // so that peers with a higher priority can speak up.
+        // so that peers with a higher priority can claim the address.
         boolean first = (fit || offered || lastResort)
                 && (now - listenUntil >= 0 || (fit && offered))
                 && others.values().stream().noneMatch(peer -> hasPriority(peer, self));

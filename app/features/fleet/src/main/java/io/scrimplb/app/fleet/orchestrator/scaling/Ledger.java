@@ -71,7 +71,7 @@ record Ledger(
         RUNNING,
         /** The machine receives no new clients. */
         DRAINING,
-        /** The Scrimp process on the machine is being told to shut down. */
+        /** The Scrimp process on the machine is being asked to shut down. */
         STOPPING,
         /** The removal request is retried until the provider confirms it. */
         REMOVING,
