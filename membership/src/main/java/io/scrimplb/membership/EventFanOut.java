@@ -9,62 +9,62 @@ import java.util.function.Consumer;
  * @param runner runs each call and logs any exception
  */
 public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> runner) implements MembershipEvents {
-    private void toAll(Consumer<MembershipEvents> event) {
+    private void broadcast(Consumer<MembershipEvents> event) {
         listeners.forEach(listener -> runner.accept(() -> event.accept(listener)));
     }
 
     @Override
     public void viewChanged(ClusterView view) {
-        toAll(events -> events.viewChanged(view));
+        broadcast(events -> events.viewChanged(view));
     }
 
     @Override
     public void documentChanged(Member member, MemberDocument announcement, MemberFacts facts) {
-        toAll(events -> events.documentChanged(member, announcement, facts));
+        broadcast(events -> events.documentChanged(member, announcement, facts));
     }
 
     @Override
     public void received(Member from, String topic, String content) {
-        toAll(events -> events.received(from, topic, content));
+        broadcast(events -> events.received(from, topic, content));
     }
 
     @Override
     public void reported(Member loadBalancer, List<String> problems) {
-        toAll(events -> events.reported(loadBalancer, problems));
+        broadcast(events -> events.reported(loadBalancer, problems));
     }
 
     @Override
     public void conditionChanged(Member backend, BackendCondition condition) {
-        toAll(events -> events.conditionChanged(backend, condition));
+        broadcast(events -> events.conditionChanged(backend, condition));
     }
 
     @Override
     public void progressed(Member loadBalancer, DrainProgress progress) {
-        toAll(events -> events.progressed(loadBalancer, progress));
+        broadcast(events -> events.progressed(loadBalancer, progress));
     }
 
     @Override
     public void inquired(Member member, Inquiry inquiry) {
-        toAll(events -> events.inquired(member, inquiry));
+        broadcast(events -> events.inquired(member, inquiry));
     }
 
     @Override
     public void placed(Placement placement) {
-        toAll(events -> events.placed(placement));
+        broadcast(events -> events.placed(placement));
     }
 
     @Override
     public void problemsChanged(Member member, MemberProblems problems) {
-        toAll(events -> events.problemsChanged(member, problems));
+        broadcast(events -> events.problemsChanged(member, problems));
     }
 
     @Override
     public void problemFound(ClusterProblem problem) {
-        toAll(events -> events.problemFound(problem));
+        broadcast(events -> events.problemFound(problem));
     }
 
     @Override
     public void notFound(ClusterProblem problem) {
-        toAll(events -> events.notFound(problem));
+        broadcast(events -> events.notFound(problem));
     }
 }

@@ -26,7 +26,7 @@ public interface Membership extends MessageSender, AutoCloseable {
      * Runs a task as soon as this member is in a cluster. If the member has already joined, the task runs immediately.
      * Otherwise the task runs on a membership thread and must not block for long.
      */
-    void whenJoined(Runnable task);
+    void runWhenJoined(Runnable task);
 
     /**
      * Announces this member's applications to the load balancers. Does not block.
@@ -56,13 +56,13 @@ public interface Membership extends MessageSender, AutoCloseable {
      *
      * <p>Reports are limited to four per second, or to one per second if only the load has changed.
      */
-    void condition(BackendCondition condition);
+    void reportCondition(BackendCondition condition);
 
     /**
      * Reports this machine's problems to all load balancers. A load balancer also receives its own report. Only changes
      * are sent. Does not block.
      */
-    void problems(MemberProblems problems);
+    void reportProblems(MemberProblems problems);
 
     /**
      * Responds to a backend's {@link DrainRequest}, without blocking. The response may be lost; the backend repeats its
@@ -71,7 +71,7 @@ public interface Membership extends MessageSender, AutoCloseable {
      * @param backendId the recipient, which may be this member; the response is dropped if it is not in the view
      * @throws IllegalStateException if called on a backend
      */
-    void progress(String backendId, DrainProgress progress);
+    void reportProgress(String backendId, DrainProgress progress);
 
     /**
      * Asks a load balancer about an application. A load balancer may also ask itself. Does not block. The response

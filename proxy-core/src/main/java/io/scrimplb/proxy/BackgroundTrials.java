@@ -124,7 +124,7 @@ final class BackgroundTrials implements VersionProbes {
                 if (wanted
                         && turns.isTurn()
                         && ejection.beginTrial(now, upstream.queue().isBusy())) {
-                    turns.begun();
+                    turns.countTrial();
                     tryAgain(upstream, endpoint, ejection);
                 }
             });
@@ -182,7 +182,7 @@ final class BackgroundTrials implements VersionProbes {
         } else if (answer == CheckResult.Kind.FAILED && health.stall().isBroken()) {
             eject(upstream, endpoint, EjectionReason.CLOSING);
         } else {
-            health.stall().works(loop.now());
+            health.stall().markResponsive(loop.now());
         }
     }
 
@@ -305,7 +305,7 @@ final class BackgroundTrials implements VersionProbes {
                 reason.unreachable() ? timeout(endpoint) : answerTimeout(),
                 result -> {
                     if (result.kind() == CheckResult.Kind.PASSED) {
-                        endpoint.state().health().returns(loop.now());
+                        endpoint.state().health().prepareReturn(loop.now());
                         ejection.trialPassed(loop.now());
                         endpoint.state().connected(loop.now());
                         endpoint.state().health().stall().answered();

@@ -186,7 +186,7 @@ public final class MemberReports {
     }
 
     /**
-     * Returns the role and the in-flight requests of each endpoint of a member. Wait for {@link #remainingWork} to
+     * Returns the role and the in-flight requests of each endpoint of a member. Wait for {@link #countRemainingWork} to
      * complete first, or requests that have only just started may be missed.
      *
      * @param upstreams the names of the upstreams to include
@@ -277,18 +277,18 @@ public final class MemberReports {
      *
      * @param answer called once on an event loop, unless the proxy closes first; must not block
      */
-    public void remainingWork(String member, Consumer<RemainingWork> answer) {
+    public void countRemainingWork(String member, Consumer<RemainingWork> answer) {
         // Wait for every event loop to finish its current task before counting. A loop may have picked the endpoint
         // just before the drain began, without having counted that request yet.
-        afterEachLoop(() -> {
+        runAfterEachLoop(() -> {
             RemainingWork first = count(member);
             // Confirm a count of zero by counting again. A request briefly drops out of the count while it reconnects
             // to its endpoint, so the first count may have missed it.
-            afterEachLoop(() -> answer.accept(first.inFlight().isEmpty() ? count(member) : first));
+            runAfterEachLoop(() -> answer.accept(first.inFlight().isEmpty() ? count(member) : first));
         });
     }
 
-    private void afterEachLoop(Runnable next) {
+    private void runAfterEachLoop(Runnable next) {
         List<Loop> all = loops.loops();
         AtomicInteger left = new AtomicInteger(all.size());
         try {

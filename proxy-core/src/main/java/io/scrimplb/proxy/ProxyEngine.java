@@ -409,7 +409,7 @@ public final class ProxyEngine implements ProxyServer {
      * listeners reserved for them}. Initially, no network is allowed.
      */
     public void admitParents(NetworkSet parents) {
-        context.parents(parents);
+        context.setParents(parents);
     }
 
     /**

@@ -30,7 +30,7 @@ final class TrialLimiter {
     }
 
     /** Records that a probe was started for the current endpoint. */
-    void begun() {
+    void countTrial() {
         if (++begun == limit) {
             next = seen;
         }

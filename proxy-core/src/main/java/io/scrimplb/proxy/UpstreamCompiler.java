@@ -136,11 +136,11 @@ final class UpstreamCompiler {
                         counters.computeIfAbsent(
                                 Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)),
                         own);
-                state.slowStart(slowStart);
+                state.setSlowStart(slowStart);
             } else if (state.health().has(EndpointFact.DISABLED) && spec.state() != AdminState.DISABLED) {
                 // The endpoint is being enabled again. Ramp up its traffic slowly, because the application was probably
                 // restarted in the meantime.
-                state.slowStart(slowStart);
+                state.setSlowStart(slowStart);
             }
             spec.check()
                     .flatMap(check -> SpecValidator.healthCheck(name, check, problems))

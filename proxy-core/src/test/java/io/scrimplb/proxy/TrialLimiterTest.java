@@ -19,7 +19,7 @@ final class TrialLimiterTest {
         for (int endpoint = 0; endpoint < ENDPOINTS; endpoint++) {
             if (turns.isTurn()) {
                 tried.add(endpoint);
-                turns.begun();
+                turns.countTrial();
             }
         }
         return tried;

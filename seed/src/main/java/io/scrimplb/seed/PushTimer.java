@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /** Runs delayed tasks sequentially on one thread. Tests substitute a timer with a virtual clock. */
 interface PushTimer extends AutoCloseable {
     /** Runs the task after the delay, unless the timer is closed by then. */
-    void after(Duration delay, Runnable task);
+    void schedule(Duration delay, Runnable task);
 
     /** Drops all scheduled tasks and interrupts a running one. */
     @Override
@@ -25,7 +25,7 @@ interface PushTimer extends AutoCloseable {
         return new PushTimer() {
             @Override
             @SuppressWarnings("FutureReturnValueIgnored") // Tasks handle their own errors.
-            public void after(Duration delay, Runnable task) {
+            public void schedule(Duration delay, Runnable task) {
                 try {
                     executor.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS);
                 } catch (RejectedExecutionException e) {

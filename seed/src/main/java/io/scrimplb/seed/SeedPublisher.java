@@ -128,7 +128,7 @@ public final class SeedPublisher implements AutoCloseable {
     }
 
     void start() {
-        time.timer().after(Duration.ZERO, () -> push(1));
+        time.timer().schedule(Duration.ZERO, () -> push(1));
     }
 
     public Status status() {
@@ -155,9 +155,9 @@ public final class SeedPublisher implements AutoCloseable {
                 succeeded(seed);
             }
             if (steady) {
-                rest(nextPeriod());
+                scheduleNext(nextPeriod());
             } else {
-                time.timer().after(shortPause(), () -> check(seed));
+                time.timer().schedule(shortPause(), () -> check(seed));
             }
         } catch (SeedConflictException e) {
             report(PushResult.CONFLICT);
@@ -166,7 +166,7 @@ public final class SeedPublisher implements AutoCloseable {
                 return;
             }
             int pause = time.random().nextInt(1, CONFLICT_BACKOFF_MILLIS * attempt + 1);
-            time.timer().after(Duration.ofMillis(pause), () -> push(attempt + 1));
+            time.timer().schedule(Duration.ofMillis(pause), () -> push(attempt + 1));
         } catch (SeedException e) {
             failed(String.valueOf(e.getMessage()));
         } catch (Throwable e) {
@@ -181,14 +181,14 @@ public final class SeedPublisher implements AutoCloseable {
      *
      * @param left the remaining time to wait
      */
-    private void rest(Duration left) {
+    private void scheduleNext(Duration left) {
         Duration look = own.pollInterval();
         Duration step = look.isZero() || look.compareTo(left) > 0 ? left : look;
-        time.timer().after(step, () -> {
+        time.timer().schedule(step, () -> {
             if (step.equals(left) || moved()) {
                 push(1);
             } else {
-                rest(left.minus(step));
+                scheduleNext(left.minus(step));
             }
         });
     }
@@ -217,26 +217,26 @@ public final class SeedPublisher implements AutoCloseable {
             wiped = store.read().seeds().seeds().stream().noneMatch(seed::sameMember);
         } catch (Throwable e) {
             // Skip the verification. If the store stays unreadable, the next push reports it.
-            rest(nextPeriod());
+            scheduleNext(nextPeriod());
             return;
         }
         if (wiped && !unseen && repeats < MAX_REPEATS) {
             repeats++;
             // Our address is missing from the seed list, so write it again. Pass attempt number 2, because push() may
             // skip verifying a first attempt.
-            time.timer().after(Duration.ZERO, () -> push(2));
+            time.timer().schedule(Duration.ZERO, () -> push(2));
             return;
         }
         repeats = 0;
         if (wiped) {
-            notSeen(seed);
+            reportUnlisted(seed);
         } else if (unseen) {
-            seen(seed);
+            reportListed(seed);
         }
-        rest(nextPeriod());
+        scheduleNext(nextPeriod());
     }
 
-    private void notSeen(Seed seed) {
+    private void reportUnlisted(Seed seed) {
         String message = seed.hostPort() + " was written to " + provider.location()
                 + " but is missing when read back: check for a cache in front of the store, or a store that drops writes";
         status = new Status(status.lastSuccess(), Optional.of(message));
@@ -247,7 +247,7 @@ public final class SeedPublisher implements AutoCloseable {
         report(PushResult.FAILED);
     }
 
-    private void seen(Seed seed) {
+    private void reportListed(Seed seed) {
         unseen = false;
         // Reset the failure count now, or succeeded() would log the recovery a second time.
         failuresInARow = 0;
@@ -297,7 +297,7 @@ public final class SeedPublisher implements AutoCloseable {
         Duration doubled = new Backoff(FIRST_RETRY, plan.period()).after(++failuresInARow);
         report(PushResult.FAILED);
         Duration pause = doubled.compareTo(plan.period()) < 0 ? doubled : nextPeriod();
-        time.timer().after(pause, () -> push(1));
+        time.timer().schedule(pause, () -> push(1));
     }
 
     private Duration nextPeriod() {
@@ -324,7 +324,7 @@ public final class SeedPublisher implements AutoCloseable {
     public boolean withdraw() {
         closed = true;
         CompletableFuture<Boolean> gone = new CompletableFuture<>();
-        time.timer().after(Duration.ZERO, () -> withdraw(1, gone));
+        time.timer().schedule(Duration.ZERO, () -> withdraw(1, gone));
         try {
             return gone.get(WITHDRAW_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
@@ -353,7 +353,7 @@ public final class SeedPublisher implements AutoCloseable {
                 return;
             }
             int pause = time.random().nextInt(1, CONFLICT_BACKOFF_MILLIS + 1);
-            time.timer().after(Duration.ofMillis(pause), () -> withdraw(attempt + 1, gone));
+            time.timer().schedule(Duration.ofMillis(pause), () -> withdraw(attempt + 1, gone));
         } catch (Throwable e) {
             log.debug("cannot remove this load balancer's address from {}", provider.location(), e);
             gone.complete(false);

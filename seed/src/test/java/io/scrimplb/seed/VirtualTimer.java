@@ -19,7 +19,7 @@ final class VirtualTimer extends Clock implements PushTimer {
     private boolean closed;
 
     @Override
-    public void after(Duration delay, Runnable task) {
+    public void schedule(Duration delay, Runnable task) {
         if (!closed) {
             entries.add(new Entry(now.plus(delay), order++, task));
         }

@@ -95,12 +95,12 @@ public final class AnnouncementExchange {
                 .filter(m -> !m.id().equals(next.self().id()))
                 .filter(m -> previous.member(m.id()).isEmpty())
                 .toList();
-        if (speaks()) {
+        if (isReadyToAnnounce()) {
             newLoadBalancers.forEach(this::announceTo);
         }
         condition.next().ifPresent(message -> newLoadBalancers.forEach(to -> deliver(to, message)));
         if (merged || !newLoadBalancers.isEmpty()) {
-            problems.again(now);
+            problems.scheduleResend(now);
         }
         if (next.self().role() == Role.BACKEND) {
             return;
@@ -120,7 +120,7 @@ public final class AnnouncementExchange {
      * Returns whether this member is ready to send its announcement. A load balancer must first load its own
      * applications. Otherwise it would announce an empty list, and its peers would stop serving those applications.
      */
-    private boolean speaks() {
+    private boolean isReadyToAnnounce() {
         return view.self().role() == Role.BACKEND || !own.current().equals(MemberDocument.NONE);
     }
 
@@ -140,17 +140,17 @@ public final class AnnouncementExchange {
     }
 
     /** Sets this backend's load, health and drain state. {@link #runDue} sends them to the load balancers. */
-    public void condition(BackendCondition next, long now) {
+    public void reportCondition(BackendCondition next, long now) {
         condition.set(next, now);
     }
 
     /** Sets the problems of this member. {@link #runDue} sends them. */
-    public void problems(MemberProblems next, long now) {
+    public void reportProblems(MemberProblems next, long now) {
         problems.set(next, now);
     }
 
     /** Reports drain progress to a member, namely how many of this load balancer's requests are still in flight. */
-    public void progress(String memberId, DrainProgress progress) {
+    public void reportProgress(String memberId, DrainProgress progress) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Progress(progress)));
     }
 
@@ -177,12 +177,12 @@ public final class AnnouncementExchange {
         } else if (message instanceof WireMessage.Condition update) {
             events.conditionChanged(to, update.condition());
         } else {
-            passOn(to, message);
+            dispatch(to, message);
         }
     }
 
     /** Passes a message to the event listener. Used for the message types that this class does not process itself. */
-    private void passOn(Member sender, WireMessage message) {
+    private void dispatch(Member sender, WireMessage message) {
         if (message instanceof WireMessage.Report report) {
             events.reported(sender, report.problems());
         } else if (message instanceof WireMessage.OwnProblems update) {
@@ -229,11 +229,11 @@ public final class AnnouncementExchange {
 
     /** Sends all scheduled messages that are due at {@code now}. */
     public void runDue(long now) {
-        condition.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
-        problems.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
-        reports.due(now)
+        condition.takeDue(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
+        problems.takeDue(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
+        reports.takeDue(now)
                 .forEach((id, report) -> view.member(id).ifPresent(to -> messages.send(to, codec.encode(report))));
-        for (BackendTable.AnnouncementRequest question : backends.due(now)) {
+        for (BackendTable.AnnouncementRequest question : backends.takeDue(now)) {
             messages.send(question.backend(), codec.encode(new WireMessage.Query(question.knownRevision())));
         }
     }
@@ -255,7 +255,7 @@ public final class AnnouncementExchange {
         if (view.member(from.id())
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .isPresent()) {
-            problems.again(now);
+            problems.scheduleResend(now);
         }
         if (view.self().role() == Role.LOAD_BALANCER) {
             backends.connected(from.id(), from.facts()).ifPresent(known -> announced(from.id(), known));
@@ -321,20 +321,20 @@ public final class AnnouncementExchange {
         if (violation.isPresent()) {
             reportInvalidMessage(sender, violation.get());
         } else if (message instanceof WireMessage.Query query) {
-            if (speaks()) {
+            if (isReadyToAnnounce()) {
                 messages.send(sender, codec.encode(own.answer(query.known())));
                 // A load balancer ignores a backend's drain request until it has that backend's announcement. Now that
                 // ours has been sent, repeat any pending drain request.
                 condition.whileAsking().ifPresent(again -> messages.send(sender, codec.encode(again)));
             }
         } else if (message instanceof WireMessage.Condition update) {
-            backends.condition(sender.id(), update.sequence(), update.condition())
+            backends.acceptCondition(sender.id(), update.sequence(), update.condition())
                     .ifPresent(condition -> events.conditionChanged(sender, condition));
         } else if (message instanceof WireMessage.RelayedAnnouncement knowledge) {
             backends.reportedByOther(knowledge.memberId(), knowledge.announcement(), knowledge.facts())
                     .ifPresent(known -> announced(knowledge.memberId(), known));
         } else if (message instanceof WireMessage.Unchanged unchanged) {
-            backends.unchanged(sender.id(), unchanged.revision(), facts, now)
+            backends.confirmUnchanged(sender.id(), unchanged.revision(), facts, now)
                     .ifPresent(known -> announced(sender.id(), known));
             reports.repeat(sender.id(), now);
         } else if (message instanceof WireMessage.Announce announce) {
@@ -343,7 +343,7 @@ public final class AnnouncementExchange {
                 backends.known(sender.id()).ifPresent(known -> announced(sender.id(), known));
             }
         } else {
-            passOn(sender, message);
+            dispatch(sender, message);
         }
     }
 

@@ -102,7 +102,7 @@ public final class BackendTable {
      * <p>Returns empty if the report is outdated or the backend's announcement has not arrived yet. Nothing is lost,
      * because backends repeat these reports.
      */
-    public Optional<BackendCondition> condition(String id, long sequence, BackendCondition condition) {
+    public Optional<BackendCondition> acceptCondition(String id, long sequence, BackendCondition condition) {
         Backend backend = backends.get(id);
         if (backend == null || backend.known == null || sequence <= backend.conditionSequence) {
             return Optional.empty();
@@ -145,7 +145,7 @@ public final class BackendTable {
      *     announcement
      * @return the backend's updated entry, or empty if nothing changed
      */
-    public Optional<Known> unchanged(String id, long revision, MemberFacts facts, long now) {
+    public Optional<Known> confirmUnchanged(String id, long revision, MemberFacts facts, long now) {
         Backend backend = backends.get(id);
         if (backend == null) {
             return Optional.empty();
@@ -200,7 +200,7 @@ public final class BackendTable {
      * Returns the backends to ask for their announcements now. Each will be returned again, at growing intervals, until
      * it responds.
      */
-    public List<AnnouncementRequest> due(long now) {
+    public List<AnnouncementRequest> takeDue(long now) {
         List<AnnouncementRequest> due = new ArrayList<>();
         for (Backend backend : backends.values()) {
             if (backend.nextAsk <= now) {

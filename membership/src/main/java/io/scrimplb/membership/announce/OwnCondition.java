@@ -79,7 +79,7 @@ final class OwnCondition {
     }
 
     /** Returns the message to send to all load balancers now, if any. */
-    Optional<WireMessage> due(long now) {
+    Optional<WireMessage> takeDue(long now) {
         if (due > now) {
             return Optional.empty();
         }

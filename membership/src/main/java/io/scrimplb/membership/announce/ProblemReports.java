@@ -47,7 +47,7 @@ final class ProblemReports {
     }
 
     /** Returns the reports that are due, keyed by backend id, and marks them as sent. */
-    Map<String, WireMessage.Report> due(long now) {
+    Map<String, WireMessage.Report> takeDue(long now) {
         Map<String, WireMessage.Report> due = new HashMap<>();
         entries.forEach((id, entry) -> {
             if (entry.due <= now) {

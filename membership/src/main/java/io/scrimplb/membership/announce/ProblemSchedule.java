@@ -29,12 +29,12 @@ final class ProblemSchedule {
         if (!next.equals(current)) {
             current = next;
             everHadAny = true;
-            again(now);
+            scheduleResend(now);
         }
     }
 
     /** Schedules a resend of this member's problems, in case a load balancer missed them. */
-    void again(long now) {
+    void scheduleResend(long now) {
         if (everHadAny) {
             repetitions = 0;
             due = Math.min(due, Math.max(now, sentAt + PAUSE_MILLIS));
@@ -42,7 +42,7 @@ final class ProblemSchedule {
     }
 
     /** Returns the message to send to all load balancers now, if any. */
-    Optional<WireMessage> due(long now) {
+    Optional<WireMessage> takeDue(long now) {
         if (due > now) {
             return Optional.empty();
         }

@@ -97,13 +97,13 @@ public final class JGroupsMembership implements Membership {
                 spec.role() == Role.BACKEND ? BACKEND_SEEDS_MILLIS : LOAD_BALANCER_SEEDS_MILLIS,
                 this::searches,
                 this::seedsRead,
-                dispatcher::notFound);
+                dispatcher::reportNotFound);
         this.diagnosis = new SeedDiagnosis(
                 spec.clusterName(),
                 spec.role(),
                 network.versions(),
                 network::dialResult,
-                dispatcher::notFound,
+                dispatcher::reportNotFound,
                 System::nanoTime);
         this.stack = ClusterStack.build(
                 spec,
@@ -223,7 +223,7 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public void whenJoined(Runnable task) {
+    public void runWhenJoined(Runnable task) {
         joined.thenRun(task).exceptionally(fault -> {
             LOG.error("a task that waited for the cluster failed", fault);
             return null;
@@ -253,22 +253,22 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public void condition(BackendCondition condition) {
+    public void reportCondition(BackendCondition condition) {
 
-        dispatcher.condition(condition);
+        dispatcher.reportCondition(condition);
     }
 
     @Override
-    public void problems(MemberProblems problems) {
-        dispatcher.problems(problems);
+    public void reportProblems(MemberProblems problems) {
+        dispatcher.reportProblems(problems);
     }
 
     @Override
-    public void progress(String backendId, DrainProgress progress) {
+    public void reportProgress(String backendId, DrainProgress progress) {
         if (spec.role() != Role.LOAD_BALANCER) {
             throw new IllegalStateException("only a load balancer can report drain progress");
         }
-        dispatcher.progress(backendId, progress);
+        dispatcher.reportProgress(backendId, progress);
     }
 
     @Override
@@ -407,7 +407,7 @@ public final class JGroupsMembership implements Membership {
                 if (!message.equals(logged)) {
                     logged = message;
                     LOG.warn(message);
-                    dispatcher.notFound(ClusterProblem.Kind.JOIN_PENDING.of(message));
+                    dispatcher.reportNotFound(ClusterProblem.Kind.JOIN_PENDING.of(message));
                 }
             }
             if (closes(JOIN_RETRY.after(++failures).toMillis())) {
@@ -453,7 +453,7 @@ public final class JGroupsMembership implements Membership {
         stack.discovery().seedsRead();
         stack.merger().check(true);
         if (joined.isDone() && searches()) {
-            diagnosis.othersMissing(seedReader.seeds());
+            diagnosis.checkSeeds(seedReader.seeds());
         }
     }
 

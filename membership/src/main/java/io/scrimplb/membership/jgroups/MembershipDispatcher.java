@@ -141,19 +141,19 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
 
     void report(String backendId, List<String> problems) {
         List<String> whole = List.copyOf(problems);
-        run(() -> andSchedule(() -> exchange.report(backendId, whole, millis())));
+        run(() -> runAndSchedule(() -> exchange.report(backendId, whole, millis())));
     }
 
-    void condition(BackendCondition condition) {
-        run(() -> andSchedule(() -> exchange.condition(condition, millis())));
+    void reportCondition(BackendCondition condition) {
+        run(() -> runAndSchedule(() -> exchange.reportCondition(condition, millis())));
     }
 
-    void problems(MemberProblems problems) {
-        run(() -> andSchedule(() -> exchange.problems(problems, millis())));
+    void reportProblems(MemberProblems problems) {
+        run(() -> runAndSchedule(() -> exchange.reportProblems(problems, millis())));
     }
 
-    void progress(String backendId, DrainProgress progress) {
-        run(() -> exchange.progress(backendId, progress));
+    void reportProgress(String backendId, DrainProgress progress) {
+        run(() -> exchange.reportProgress(backendId, progress));
     }
 
     void inquire(String loadBalancerId, Inquiry inquiry) {
@@ -169,7 +169,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     /** Reports why this member cannot find its cluster or some of the members. */
-    void notFound(ClusterProblem problem) {
+    void reportNotFound(ClusterProblem problem) {
         run(() -> events.notFound(problem));
     }
 
@@ -195,7 +195,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     void connected(RemoteMember peer) {
         String id = MemberAddress.id(peer.address());
         if (view.member(id).isPresent()) {
-            run(() -> andSchedule(() -> exchange.connected(sender(id, peer), millis())));
+            run(() -> runAndSchedule(() -> exchange.connected(sender(id, peer), millis())));
         }
     }
 
@@ -215,7 +215,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
             // The sender's last connection has closed, so its permissions are unknown. Drop the message. The sender
             // will be asked to repeat its announcement.
             dropped.increment();
-            run(() -> andSchedule(() -> exchange.dropped(sender, millis())));
+            run(() -> runAndSchedule(() -> exchange.dropped(sender, millis())));
             return;
         }
         Sender from = sender(sender, peer);
@@ -227,7 +227,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         byte[] bytes = length == 0
                 ? new byte[0]
                 : Arrays.copyOfRange(message.getArray(), message.getOffset(), message.getOffset() + length);
-        run(() -> andSchedule(() -> exchange.received(from, bytes, millis())));
+        run(() -> runAndSchedule(() -> exchange.received(from, bytes, millis())));
     }
 
     private void install(View accepted) {
@@ -248,7 +248,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         runSafely(() -> whenViewChanged.accept(next));
         // Publish the view first, so that listeners know a member before they receive its announcement.
         runSafely(() -> events.viewChanged(next));
-        andSchedule(() -> exchange.viewChanged(next, accepted instanceof MergeView, millis()));
+        runAndSchedule(() -> exchange.viewChanged(next, accepted instanceof MergeView, millis()));
     }
 
     private @Nullable RemoteMember peer(org.jgroups.util.UUID id) {
@@ -290,11 +290,11 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
     }
 
     private void runDue() {
-        andSchedule(() -> exchange.runDue(millis()));
+        runAndSchedule(() -> exchange.runDue(millis()));
     }
 
     /** Runs a task and then reschedules the timer, even if the task fails. */
-    private void andSchedule(Runnable work) {
+    private void runAndSchedule(Runnable work) {
         try {
             work.run();
         } finally {

@@ -89,7 +89,7 @@ final class SeedDiagnosis {
      * Checks the seed addresses for configuration errors and logs any that it finds. Called when this member has joined
      * a cluster but some other members are missing.
      */
-    synchronized void othersMissing(ResolvedSeeds seeds) {
+    synchronized void checkSeeds(ResolvedSeeds seeds) {
         diagnose(seeds, 0);
     }
 

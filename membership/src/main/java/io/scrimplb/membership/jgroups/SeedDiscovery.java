@@ -186,7 +186,7 @@ final class SeedDiscovery extends Discovery {
                 return true;
             }
             if (responses.isEmpty() && mayFound(started)) {
-                diagnosis.othersMissing(seeds.get());
+                diagnosis.checkSeeds(seeds.get());
                 // Nobody has answered, and there is no reason to wait longer. Ending the search with no responses makes
                 // JGroups create a new cluster.
                 responses.done();

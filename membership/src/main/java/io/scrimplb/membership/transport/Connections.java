@@ -118,7 +118,7 @@ final class Connections {
     }
 
     /** Registers a new outgoing connection. */
-    void dialling(MemberConnection connection) {
+    void addOutgoing(MemberConnection connection) {
         opening.add(connection);
         onOpening.run();
     }

@@ -46,7 +46,7 @@ final class Connector {
     private MemberConnection connect(InetSocketAddress address, DialAttempts.Dial dial) {
         MemberConnection connection = new MemberConnection(connections.refusals(), address);
         dial.connection = connection;
-        connections.dialling(connection);
+        connections.addOutgoing(connection);
         new Bootstrap()
                 .disableResolver()
                 .group(loop)
@@ -63,7 +63,7 @@ final class Connector {
                     if (!done.isSuccess()) {
                         // Switch to the event loop. Netty calls this listener on another thread if it could not create
                         // the socket.
-                        loop.execute(() -> unreachable(address, dial, connection, done.cause()));
+                        loop.execute(() -> dialFailed(address, dial, connection, done.cause()));
                     }
                 });
         return connection;
@@ -73,7 +73,7 @@ final class Connector {
      * Handles a failed connection attempt. We normally reconnect only when there is a new message to send. If one
      * already arrived during a slow attempt, we reconnect at once.
      */
-    private void unreachable(
+    private void dialFailed(
             InetSocketAddress address, DialAttempts.Dial dial, MemberConnection failed, Throwable cause) {
         ConnectionWriter.Waiting last = failed.writer().lastOfSeveral();
         failed.fail(DialResult.unreachable(cause));

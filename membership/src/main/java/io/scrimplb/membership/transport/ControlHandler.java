@@ -100,7 +100,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
                 connection.failed(handshake.cause());
                 InetSocketAddress target = connection.target();
                 if (target != null && TlsHandshakes.outcomeOf(handshake.cause()) == DialResult.Outcome.OTHER_SECRET) {
-                    trust.ifPresent(monitor -> monitor.otherSecretAt(target));
+                    trust.ifPresent(monitor -> monitor.reportOtherSecret(target));
                 }
             }
         }
@@ -121,14 +121,14 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
         if (tunnels != null && TunnelTls.PROTOCOL.equals(tls.applicationProtocol())) {
             if (handshakes.isRevoked(proof)) {
-                connection.bad("a revoked member tried to open a tunnel");
+                connection.closeForViolation("a revoked member tried to open a tunnel");
             } else {
                 tunnels.proved(connection, ctx.channel(), proof);
             }
             return;
         }
         if (!ControlCodec.APPLICATION_PROTOCOL.equals(tls.engine().getApplicationProtocol())) {
-            connection.bad("the peer did not select the cluster protocol with ALPN");
+            connection.closeForViolation("the peer did not select the cluster protocol with ALPN");
             return;
         }
         connections.advanced(connection, HandshakeLimit.Stage.HANDSHAKE, HandshakeLimit.Stage.PROVED);
@@ -156,11 +156,11 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         if (message instanceof ControlMessage.Goodbye && connection.open()) {
             connection.closedByOther();
         } else if (message instanceof ControlMessage.Certificates renewed && connection.open()) {
-            trust.ifPresent(monitor -> monitor.shown(connection, renewed.chain()));
+            trust.ifPresent(monitor -> monitor.recordChain(connection, renewed.chain()));
         } else if (message instanceof ControlMessage.Hello hello && !connection.dialled() && introducing) {
-            hello(channel, hello);
+            onHello(channel, hello);
         } else if (message instanceof ControlMessage.Welcome welcome && connection.dialled() && introducing) {
-            welcome(channel, welcome);
+            onWelcome(channel, welcome);
         } else if (message instanceof ControlMessage.Refused refused && connection.dialled() && introducing) {
             connection.fail(new DialResult(refused.reason().outcome(), refused.detail()));
         } else {
@@ -192,7 +192,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         }
     }
 
-    private void hello(Channel channel, ControlMessage.Hello hello) {
+    private void onHello(Channel channel, ControlMessage.Hello hello) {
         if (handshakes.isRevoked(proof)) {
             lockOut(hello.self(), false);
             connection.refuse(RefusalReason.REVOKED, "");
@@ -242,7 +242,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         return remote == null ? "an unknown address" : IpLiteral.toText(remote);
     }
 
-    private void welcome(Channel channel, ControlMessage.Welcome welcome) {
+    private void onWelcome(Channel channel, ControlMessage.Welcome welcome) {
         if (handshakes.isRevoked(proof)) {
             connection.fail(DialResult.of(DialResult.Outcome.CONNECTION_REFUSED));
             return;

@@ -227,12 +227,12 @@ final class MemberConnection {
         if (dialled() && state != State.OPEN) {
             fail(DialResult.of(DialResult.Outcome.NO_ANSWER));
         } else {
-            bad(what);
+            closeForViolation(what);
         }
     }
 
     /** Counts and logs a protocol violation by the peer, and closes the connection. */
-    void bad(String what) {
+    void closeForViolation(String what) {
         if (state == State.OPEN) {
             refusals.refusedFrame(remote(), what);
         } else if (state != State.CLOSED) {
@@ -255,7 +255,7 @@ final class MemberConnection {
         }
         Throwable cause = thrown instanceof DecoderException && thrown.getCause() != null ? thrown.getCause() : thrown;
         if (cause instanceof BadFrameException) {
-            bad(String.valueOf(cause.getMessage()));
+            closeForViolation(String.valueOf(cause.getMessage()));
             return;
         }
         LOG.debug("the connection with {} failed: {}", remote(), cause.toString());
@@ -263,11 +263,12 @@ final class MemberConnection {
             // Close the connection without reporting the peer, because an I/O error is not a protocol violation.
             fail(result);
         } else if (state == State.OPEN) {
-            bad("unexpected error on an open connection: " + cause.getClass().getSimpleName());
+            closeForViolation("unexpected error on an open connection: "
+                    + cause.getClass().getSimpleName());
         } else if (dialled()) {
             fail(DialResult.of(TlsHandshakes.outcomeOf(cause)));
         } else {
-            bad("the handshake failed: " + TlsHandshakes.describe(cause));
+            closeForViolation("the handshake failed: " + TlsHandshakes.describe(cause));
         }
     }
 

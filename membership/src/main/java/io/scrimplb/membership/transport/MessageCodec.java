@@ -64,7 +64,7 @@ final class MessageCodec {
         try {
             Message message = MessageFactory.create(in.readShort());
             message.readFrom(in);
-            if (!speaksForItself(message, from.address()) || !discoveryLengthFits(message)) {
+            if (!namesOnlyItsSender(message, from.address()) || !discoveryLengthFits(message)) {
                 throw new BadFrameException("the message has a forged sender or an invalid length");
             }
             return message;
@@ -84,7 +84,8 @@ final class MessageCodec {
      * Returns false if the message is an "I am alive" reply sent on behalf of another member. Such a forgery could keep
      * a dead member in the cluster.
      */
-    private static boolean speaksForItself(Message message, Address from) throws IOException, ClassNotFoundException {
+    private static boolean namesOnlyItsSender(Message message, Address from)
+            throws IOException, ClassNotFoundException {
         Header verify = message.getHeader(VERIFY_ID);
         if (verify == null) {
             return true;

@@ -59,7 +59,8 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         bytes += in.readableBytes();
         if (bytes > MAX_BYTES) {
             ReferenceCountUtil.release(msg);
-            connection.bad("the peer sent more than " + MAX_BYTES + " bytes before completing the handshake");
+            connection.closeForViolation(
+                    "the peer sent more than " + MAX_BYTES + " bytes before completing the handshake");
             return;
         }
         if (!detected) {
@@ -68,7 +69,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
             boolean tls = first == TLS_HANDSHAKE || first == TLS_ALERT;
             if (!tls && first != PLAIN) {
                 ReferenceCountUtil.release(msg);
-                connection.bad("the peer does not use the cluster protocol");
+                connection.closeForViolation("the peer does not use the cluster protocol");
                 return;
             }
             connections.advanced(connection, HandshakeLimit.Stage.SILENT, HandshakeLimit.Stage.HANDSHAKE);

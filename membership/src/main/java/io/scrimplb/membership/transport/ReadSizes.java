@@ -30,7 +30,7 @@ final class ReadSizes extends AdaptiveRecvByteBufAllocator {
      * Switches to larger reads when a connection becomes a tunnel. Tunnels run on a separate event loop, so large reads
      * cannot delay heartbeats.
      */
-    void forBulk() {
+    void enlarge() {
         factor = BULK_FACTOR;
         maxMessagesPerRead(BULK_FACTOR);
     }

@@ -103,7 +103,7 @@ final class TrustMonitor implements TrustPort {
     }
 
     /** Reports that the peer at a dialled address uses a different secret. */
-    void otherSecretAt(InetSocketAddress address) {
+    void reportOtherSecret(InetSocketAddress address) {
         unknownAuthority.accept(address);
     }
 
@@ -131,7 +131,7 @@ final class TrustMonitor implements TrustPort {
      * Stores a renewed certificate chain from a peer, to be verified in the next periodic check. Only the latest chain
      * is kept, so a peer cannot waste CPU time by sending many chains.
      */
-    void shown(MemberConnection connection, List<byte[]> chain) {
+    void recordChain(MemberConnection connection, List<byte[]> chain) {
         Peer peer = peers.get(connection);
         if (peer != null) {
             peer.shown = chain;

@@ -88,7 +88,7 @@ final class Tunnels implements TunnelPort {
                     channel.pipeline().remove(handler);
                 }
             }
-            channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
+            channel.config().<ReadSizes>getRecvByteBufAllocator().enlarge();
             String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
             // After deregistering the channel, Netty queues a task to notify the handlers. Queue the handover behind
             // that task, so that Netty is done before the new owner takes over.

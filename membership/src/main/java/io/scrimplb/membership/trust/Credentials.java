@@ -145,7 +145,7 @@ public final class Credentials {
      *
      * @param check tests whether a credential id is revoked; called on event loops
      */
-    public void revocations(Predicate<String> check) {
+    public void setRevocationCheck(Predicate<String> check) {
         revoked = check;
     }
 
@@ -336,7 +336,7 @@ public final class Credentials {
      */
     public void warmUp() {
         try {
-            HandshakeWarmUp.of(this);
+            HandshakeWarmUp.run(this);
         } catch (SSLException | RuntimeException e) {
             LOG.debug("warming up TLS failed: {}", e.toString());
         }

@@ -30,7 +30,7 @@ final class HandshakeWarmUp {
         plaintext = ByteBuffer.allocate(client.getSession().getApplicationBufferSize());
     }
 
-    static void of(Credentials credentials) throws SSLException {
+    static void run(Credentials credentials) throws SSLException {
         HandshakeWarmUp warmUp = new HandshakeWarmUp(credentials);
         warmUp.client.beginHandshake();
         warmUp.server.beginHandshake();

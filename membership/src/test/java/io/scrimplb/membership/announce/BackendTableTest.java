@@ -42,8 +42,8 @@ class BackendTableTest {
         assertThat(table.announced("web", announcement(4), SECRET, 60)).isTrue();
 
         assertThat(table.nextDue().orElseThrow()).isBetween(48_000L, 73_000L);
-        assertThat(table.due(80_000)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
-        table.unchanged("web", 4, SECRET, 80_010);
+        assertThat(table.takeDue(80_000)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
+        table.confirmUnchanged("web", 4, SECRET, 80_010);
         assertThat(table.nextDue().orElseThrow()).isGreaterThan(120_000);
     }
 
@@ -62,7 +62,7 @@ class BackendTableTest {
         table.viewChanged(List.of(WEB), false, 0);
         table.announced("web", announcement(4), SECRET, 0);
 
-        table.unchanged("web", 3, SECRET, 100);
+        table.confirmUnchanged("web", 3, SECRET, 100);
 
         assertThat(table.nextDue().orElseThrow()).isLessThan(300);
     }
@@ -85,7 +85,7 @@ class BackendTableTest {
         table.viewChanged(List.of(WEB), false, 0);
 
         assertThat(table.reportedByOther("web", announcement(9), SECRET)).isPresent();
-        assertThat(table.due(50)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 9));
+        assertThat(table.takeDue(50)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 9));
         assertThat(table.announced("web", announcement(2), SECRET, 60))
                 .as("it knows better")
                 .isTrue();
@@ -104,7 +104,8 @@ class BackendTableTest {
                 .as("not in the view")
                 .isFalse();
         table.viewChanged(List.of(WEB), true, 20);
-        assertThat(table.due(70)).containsExactly(new BackendTable.AnnouncementRequest(WEB, WireMessage.NOTHING_KNOWN));
+        assertThat(table.takeDue(70))
+                .containsExactly(new BackendTable.AnnouncementRequest(WEB, WireMessage.NOTHING_KNOWN));
         assertThat(table.announced("web", announcement(4), SECRET, 80)).isTrue();
     }
 
@@ -115,7 +116,7 @@ class BackendTableTest {
 
         table.viewChanged(List.of(LB, WEB), true, 500);
 
-        assertThat(table.due(500)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
+        assertThat(table.takeDue(500)).containsExactly(new BackendTable.AnnouncementRequest(WEB, 4));
     }
 
     @Test
@@ -126,8 +127,10 @@ class BackendTableTest {
 
         assertThat(table.reportedByOther("web", announcement(3), told)).isPresent();
         assertThat(table.known()).isEqualTo(Map.of("web", new Known(announcement(3), told)));
-        assertThat(table.unchanged("web", 3, proved, 10)).contains(new Known(announcement(3), proved));
-        assertThat(table.unchanged("web", 3, proved, 20)).as("nothing new").isEmpty();
+        assertThat(table.confirmUnchanged("web", 3, proved, 10)).contains(new Known(announcement(3), proved));
+        assertThat(table.confirmUnchanged("web", 3, proved, 20))
+                .as("nothing new")
+                .isEmpty();
         assertThat(table.reportedByOther("web", announcement(4), told)).isEmpty();
         assertThat(table.known()).isEqualTo(Map.of("web", new Known(announcement(3), proved)));
     }
@@ -145,7 +148,7 @@ class BackendTableTest {
     private List<Long> askedUntil(long end) {
         List<Long> asked = new ArrayList<>();
         for (long now = 0; now <= end; now++) {
-            if (!table.due(now).isEmpty()) {
+            if (!table.takeDue(now).isEmpty()) {
                 asked.add(now);
             }
         }

@@ -49,7 +49,7 @@ class ConditionExchangeTest {
     void drainIsToldAtOnceToAllLoadBalancersAndRepeatedEverySecond() {
         AnnouncementExchange backend = in(WEB, LB, OTHER, WEB, WEB2);
 
-        backend.condition(DRAINING, 0);
+        backend.reportCondition(DRAINING, 0);
         run(backend, 0, 3_500);
 
         assertThat(receivers).hasSize(8).containsOnly("lb", "other");
@@ -61,14 +61,14 @@ class ConditionExchangeTest {
         AnnouncementExchange backend = in(WEB, LB, WEB);
 
         for (int now = 0; now < 10_000; now += 100) {
-            backend.condition(busy(now % 1_000 / 1_000.0), now);
+            backend.reportCondition(busy(now % 1_000 / 1_000.0), now);
             run(backend, now, now + 100);
         }
         assertThat(sent).hasSizeBetween(9, 11);
 
         sent.clear();
         for (int now = 20_000; now < 60_000; now += 100) {
-            backend.condition(busy(0.5 + now % 300 / 10_000.0), now);
+            backend.reportCondition(busy(0.5 + now % 300 / 10_000.0), now);
             run(backend, now, now + 100);
         }
         assertThat(sent)
@@ -81,7 +81,7 @@ class ConditionExchangeTest {
         AnnouncementExchange backend = in(WEB, LB, WEB);
 
         for (int now = 0; now < 10_000; now++) {
-            backend.condition(draining("app" + now), now);
+            backend.reportCondition(draining("app" + now), now);
             run(backend, now, now + 1);
         }
         run(backend, 10_000, 10_250);
@@ -96,7 +96,7 @@ class ConditionExchangeTest {
         backend.viewChanged(view(WEB, LB, OTHER, WEB), false, 0);
         assertThat(sent).as("nothing was set yet").isEmpty();
 
-        backend.condition(DRAINING, 0);
+        backend.reportCondition(DRAINING, 0);
         run(backend, 0, 1);
         receivers.clear();
         backend.viewChanged(view(WEB, LB, WEB), false, 1);
@@ -123,9 +123,9 @@ class ConditionExchangeTest {
     void aLoadBalancerTellsItsConditionToItselfAndTheOthers() {
         AnnouncementExchange balancer = in(LB, LB, OTHER);
 
-        balancer.condition(DRAINING, 0);
+        balancer.reportCondition(DRAINING, 0);
         balancer.runDue(0);
-        balancer.progress(LB.id(), new DrainProgress(1, Map.of("blog", 1), Set.of(), List.of(), Map.of()));
+        balancer.reportProgress(LB.id(), new DrainProgress(1, Map.of("blog", 1), Set.of(), List.of(), Map.of()));
 
         assertThat(told).containsExactly("lb [blog]", "lb {blog=1}");
         assertThat(sent).hasSize(1);
@@ -148,10 +148,10 @@ class ConditionExchangeTest {
     @Test
     void aRepetitionDoesNotDelayTheNextChange() {
         AnnouncementExchange backend = in(WEB, LB, WEB);
-        backend.condition(DRAINING, 0);
+        backend.reportCondition(DRAINING, 0);
         run(backend, 0, 1_001);
 
-        backend.condition(draining("shop"), 1_001);
+        backend.reportCondition(draining("shop"), 1_001);
 
         assertThat(backend.nextDue()).hasValue(1_001);
     }
@@ -173,10 +173,10 @@ class ConditionExchangeTest {
     void answerGoesToItsBackendOnly() {
         AnnouncementExchange balancer = in(LB, LB, OTHER, WEB);
 
-        balancer.progress("nobody", new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
+        balancer.reportProgress("nobody", new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         assertThat(receivers).isEmpty();
 
-        balancer.progress(WEB.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
+        balancer.reportProgress(WEB.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         assertThat(receivers).containsExactly("web");
     }
 

@@ -13,7 +13,7 @@ class OwnConditionTest {
     void networkTrafficCausesNoAdditionalMessage() {
         OwnCondition own = new OwnCondition();
         own.set(afterTraffic(0), 0);
-        assertThat(own.due(0)).isPresent();
+        assertThat(own.takeDue(0)).isPresent();
 
         own.set(afterTraffic(1L << 40), 1_000);
 

@@ -25,14 +25,14 @@ final class ProblemScheduleTest {
 
     private long sentInAnHour(long from) {
         return LongStream.range(0, 3_600)
-                .filter(second -> schedule.due(from + 1_000 * second).isPresent())
+                .filter(second -> schedule.takeDue(from + 1_000 * second).isPresent())
                 .count();
     }
 
     @Test
     void onlyAChangeIsSentAndRepeatedAFewTimes() {
         schedule.set(MemberProblems.NONE, 0);
-        schedule.again(0);
+        schedule.scheduleResend(0);
         assertThat(sentInAnHour(0)).isZero();
 
         schedule.set(one, 4_000_000);

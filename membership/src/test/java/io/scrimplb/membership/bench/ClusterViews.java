@@ -22,7 +22,7 @@ final class ClusterViews {
     private final Map<String, Seen> observers = new HashMap<>();
     private long firstNanos;
 
-    synchronized void told(String[] view) {
+    synchronized void record(String[] view) {
         Seen seen = observers.computeIfAbsent(view[2], name -> new Seen());
         seen.changes++;
         seen.changedNanos = Long.parseLong(view[1]);

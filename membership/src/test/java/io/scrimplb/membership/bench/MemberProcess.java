@@ -38,7 +38,7 @@ final class MemberProcess implements AutoCloseable {
         try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = in.readLine(); line != null; line = in.readLine()) {
                 if (line.startsWith("view ")) {
-                    sight.told(line.split(" "));
+                    sight.record(line.split(" "));
                 } else if (line.equals("ready")) {
                     ready.countDown();
                 } else if (!line.startsWith("told ")) {

@@ -139,7 +139,9 @@ abstract class ClusterTest {
     static void announceAfterAllAnswers(Node loadBalancer, Node backend, MemberDocument announcement) {
         await().until(() -> loadBalancer.told().announced.containsKey(backend.id()));
         // It asks no more now, and messages keep their order.
-        loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
+        loadBalancer
+                .membership()
+                .reportProgress(backend.id(), new DrainProgress(1, Map.of(), Set.of(), List.of(), Map.of()));
         await().until(() -> backend.told().progress.containsKey(loadBalancer.id()));
         backend.membership().announce(announcement);
         awaitAnnounced(loadBalancer, backend, announcement);

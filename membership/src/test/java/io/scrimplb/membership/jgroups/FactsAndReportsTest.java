@@ -98,11 +98,11 @@ class FactsAndReportsTest extends ClusterTest {
                 Optional.of(new HostLoad(0.5, 2, 1_000, 4_000, Optional.empty())));
 
         web.membership().announce(announcement(1, "blog", "shop"));
-        web.membership().condition(draining);
+        web.membership().reportCondition(draining);
         for (Node lb : List.of(first, second)) {
             await().untilAsserted(() -> assertThat(lb.told().conditions).containsEntry(web.id(), draining));
             DrainProgress progress = new DrainProgress(7, Map.of("blog", 3), Set.of(), List.of(), Map.of());
-            lb.membership().progress(web.id(), progress);
+            lb.membership().reportProgress(web.id(), progress);
             await().untilAsserted(() -> assertThat(web.told().progress).containsEntry(lb.id(), progress));
         }
     }

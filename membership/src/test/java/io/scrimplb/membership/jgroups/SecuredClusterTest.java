@@ -111,7 +111,7 @@ class SecuredClusterTest extends ClusterTest {
         Node revoked = start(spec(Role.BACKEND, "web-2"), Credentials.of(token));
         awaitMembers(3, lb, older, revoked);
 
-        own.revocations(token.credential().id()::equals);
+        own.setRevocationCheck(token.credential().id()::equals);
 
         awaitMembers(2, lb, older);
         await().untilAsserted(() -> assertThat(revoked.told().troubles).anyMatch(line -> line.contains("was revoked")));

@@ -109,7 +109,7 @@ public final class WireFuzz {
                     new AnnouncementExchange(self, new Checks(), (to, message) -> {}, new Random(7));
             exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB, WEB2), Set.of()), false, 0);
             if (self.role() == Role.BACKEND) {
-                exchange.condition(new BackendCondition(Optional.empty(), Set.of(), Optional.empty()), 0);
+                exchange.reportCondition(new BackendCondition(Optional.empty(), Set.of(), Optional.empty()), 0);
                 exchange.runDue(0);
             }
             exchange.received(new Sender(OTHER.id(), Grant.FULL, SEEN, CredentialRef.NONE), input, 1);

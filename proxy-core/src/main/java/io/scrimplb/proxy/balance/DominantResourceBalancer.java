@@ -40,7 +40,7 @@ final class DominantResourceBalancer implements Balancer {
 
     @Override
     public void read(RequestView request, Pick pick) {
-        pick.cost(costOf(request));
+        pick.setCost(costOf(request));
     }
 
     private RequestCost costOf(RequestView request) {

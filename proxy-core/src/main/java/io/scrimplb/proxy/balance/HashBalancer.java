@@ -60,7 +60,7 @@ final class HashBalancer implements Balancer {
     public void read(RequestView request, Pick pick) {
         String value = request.value(key);
         if (value != null) {
-            pick.key(StableHash.text(value));
+            pick.setKey(StableHash.text(value));
         }
     }
 

@@ -65,13 +65,13 @@ final class MaglevTable {
                     next[i] = (next[i] + skip[i]) % slots;
                 }
                 taken[next[i]] = true;
-                own(next[i], i);
+                assign(next[i], i);
                 free--;
             }
         }
     }
 
-    private void own(int slot, int owner) {
+    private void assign(int slot, int owner) {
         if (small.length > 0) {
             small[slot] = (byte) owner;
         } else {

@@ -104,7 +104,7 @@ public final class Pick {
     }
 
     /** Restricts the selection to the version chosen by a parent load balancer. Null removes the restriction. */
-    public void only(@Nullable String chosen) {
+    public void restrictToVersion(@Nullable String chosen) {
         only = chosen;
     }
 
@@ -161,7 +161,7 @@ public final class Pick {
      *
      * @param now the current {@link System#nanoTime()}
      */
-    public void at(long now) {
+    public void setTime(long now) {
         nowNanos = now;
     }
 
@@ -199,7 +199,7 @@ public final class Pick {
     }
 
     /** Sets the request's hash key. Requests with the same key go to the same endpoint. */
-    void key(long hash) {
+    void setKey(long hash) {
         key = hash;
         keyed = true;
     }
@@ -230,7 +230,7 @@ public final class Pick {
         return token;
     }
 
-    void token(@Nullable String named) {
+    void setToken(@Nullable String named) {
         token = named;
     }
 
@@ -239,7 +239,7 @@ public final class Pick {
         return percentile;
     }
 
-    void percentile(int ofClient) {
+    void setPercentile(int ofClient) {
         percentile = ofClient;
     }
 
@@ -249,7 +249,7 @@ public final class Pick {
         return version;
     }
 
-    void version(@Nullable String wanted) {
+    void setVersion(@Nullable String wanted) {
         version = wanted;
     }
 
@@ -259,7 +259,7 @@ public final class Pick {
         return cost;
     }
 
-    void cost(RequestCost expected) {
+    void setCost(RequestCost expected) {
         cost = expected;
     }
 

@@ -175,10 +175,10 @@ final class SplitBalancer implements Balancer {
     public void read(RequestView request, Pick pick) {
         reader.read(request, pick);
         if (pin.isPresent()) {
-            pick.version(request.value(pin.get()));
+            pick.setVersion(request.value(pin.get()));
         }
         if (divides) {
-            pick.percentile(Math.floorMod(StableHash.mix(client(request) ^ salt), PERCENT));
+            pick.setPercentile(Math.floorMod(StableHash.mix(client(request) ^ salt), PERCENT));
         }
     }
 

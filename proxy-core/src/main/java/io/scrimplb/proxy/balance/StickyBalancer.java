@@ -61,7 +61,7 @@ final class StickyBalancer implements Balancer {
 
     @Override
     public void read(RequestView request, Pick pick) {
-        pick.token(request.cookie(cookie));
+        pick.setToken(request.cookie(cookie));
         first.read(request, pick);
     }
 

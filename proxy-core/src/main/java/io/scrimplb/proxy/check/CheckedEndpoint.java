@@ -96,7 +96,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
      *
      * @return true if the settings have changed. The caller must then call {@code retarget} on the event loop
      */
-    boolean next(CheckTarget wanted) {
+    boolean updateTarget(CheckTarget wanted) {
         boolean different = !wanted.equals(latest);
         latest = wanted;
         return different;
@@ -231,7 +231,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
     private void check() {
         next = null;
         loop.tick();
-        HealthRequest begun = new HealthRequest(loop, target, this::result);
+        HealthRequest begun = new HealthRequest(loop, target, this::recordResult);
         request = begun;
         try {
             begun.begin(checks.loops());
@@ -240,13 +240,13 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
             // is what schedules the next check.
             log.debug("could not check {}", target.endpoint(), e);
             begun.abort();
-            result(CheckResult.UNKNOWN);
+            recordResult(CheckResult.UNKNOWN);
         } catch (Error e) {
             FailFastLoops.escalate(e);
         }
     }
 
-    private void result(CheckResult result) {
+    private void recordResult(CheckResult result) {
         request = null;
         List<Consumer<LastCheck>> answered = List.copyOf(waiting);
         waiting.clear();

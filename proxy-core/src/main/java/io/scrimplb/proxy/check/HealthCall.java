@@ -106,7 +106,7 @@ final class HealthCall implements LoopCall {
     }
 
     @Override
-    public void whenWritable(Runnable task) {
+    public void runWhenWritable(Runnable task) {
         executeIfOpen(task);
     }
 

@@ -68,15 +68,15 @@ public final class HealthChecks {
                         .get(Math.floorMod(state.hashCode(), loops.loops().size()));
                 CheckedEndpoint added = new CheckedEndpoint(this, loop, target);
                 checked.put(state, added);
-                state.health().checker(added);
+                state.health().setChecker(added);
                 added.restart();
-            } else if (present.next(target)) {
+            } else if (present.updateTarget(target)) {
                 present.loop().executor().execute(() -> present.retarget(target));
             }
         }
         gone.forEach((state, removed) -> {
             checked.remove(state);
-            state.health().checker(null);
+            state.health().setChecker(null);
             removed.loop().executor().execute(removed::stop);
         });
     }

@@ -90,7 +90,7 @@ public final class HealthRequest {
             }
             handler = tls.handlers(loop, endpoint.address(), timeout, handler, this::connectFailed);
         }
-        deadline = loop.executor().schedule(this::late, timeout.toNanos(), TimeUnit.NANOSECONDS);
+        deadline = loop.executor().schedule(this::timeOut, timeout.toNanos(), TimeUnit.NANOSECONDS);
         if (connection.proxyProtocol() != ProxyProtocol.NONE) {
             handler = Dialer.afterHeader(this::proxyHeader, handler);
         }
@@ -114,7 +114,7 @@ public final class HealthRequest {
             RequestHead head = new RequestHead();
             head.parse(bytes, bytes.length, new LimitSpec(bytes.length, Integer.MAX_VALUE, 1));
             deadline = loop.executor()
-                    .schedule(this::late, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
+                    .schedule(this::timeOut, target.check().timeout().toNanos(), TimeUnit.NANOSECONDS);
             call = new HealthCall(this, FilteredRequest.copyOf(head, client, site().secure()), loop.executor(), api);
             call.onClose(this::end);
             call.start(responder);
@@ -207,7 +207,7 @@ public final class HealthRequest {
         report(CheckResult.failed(request() + ": " + fault));
     }
 
-    private void late() {
+    private void timeOut() {
         report(new CheckResult(
                 CheckResult.Kind.LATE,
                 request() + ": no response within " + target.check().timeout().toMillis() + " ms"));

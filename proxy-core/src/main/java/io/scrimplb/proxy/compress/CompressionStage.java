@@ -92,7 +92,7 @@ public final class CompressionStage implements ResponseStage {
         if (forbidden || !isCompressible(status, headers, response.contentLength())) {
             return;
         }
-        vary(value(headers, "Vary"), response);
+        addVary(value(headers, "Vary"), response);
         if (status == 206 || status == 304) {
             return;
         }
@@ -134,7 +134,7 @@ public final class CompressionStage implements ResponseStage {
                 && !hasNoTransform(value(headers, "Cache-Control"));
     }
 
-    private static void vary(String present, Response response) {
+    private static void addVary(String present, Response response) {
         if (!lists(present, "*") && !lists(present, ACCEPT_ENCODING)) {
             response.edit(HeaderEdit.set("Vary", joined(present, ACCEPT_ENCODING)));
         }

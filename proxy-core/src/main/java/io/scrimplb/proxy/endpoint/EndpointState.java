@@ -90,7 +90,7 @@ public final class EndpointState {
         return slowStart;
     }
 
-    public void slowStart(@Nullable SlowStart begun) {
+    public void setSlowStart(@Nullable SlowStart begun) {
         slowStart = begun;
     }
 
@@ -160,9 +160,9 @@ public final class EndpointState {
      * Updates the number of long-lived streams, such as WebSockets. Pass 1 when a request turns into a stream, and -1
      * just before the stream ends.
      */
-    public void streams(int change) {
+    public void addStreams(int change) {
         streams.addAndGet(change);
-        counters.streams(change);
+        counters.addStreams(change);
     }
 
     /**
@@ -181,7 +181,7 @@ public final class EndpointState {
      */
     public void connected(long nowNanos) {
         if (health.ejection().isUnreachable()) {
-            health.returns(nowNanos);
+            health.prepareReturn(nowNanos);
         }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
@@ -238,7 +238,7 @@ public final class EndpointState {
         return http1Only;
     }
 
-    public void http1Only(boolean agreed) {
+    public void setHttp1Only(boolean agreed) {
         http1Only = agreed;
     }
 

@@ -86,9 +86,9 @@ public final class EndpointSearch {
         treeRetry.begin(listener.forParents(), hasBody);
         this.hasBody = hasBody;
         client = from;
-        attempt.from(from.inet(), listener.version());
+        attempt.setOrigin(from.inet(), listener.version());
         upstream = among;
-        attempt.of(among);
+        attempt.setUpstream(among);
         connectTimeout = timeout;
         lastFailure = LocalReply.NO_ENDPOINT;
         reconnected = false;
@@ -190,7 +190,7 @@ public final class EndpointSearch {
         for (Endpoint endpoint : upstream().endpoints()) {
             BoundConnections.Connection kept = bound.take(endpoint.state());
             if (kept != null) {
-                attempt.first(endpoint);
+                attempt.beginWith(endpoint);
                 accounting.reused(endpoint.address());
                 return kept;
             }
@@ -251,7 +251,7 @@ public final class EndpointSearch {
     }
 
     /** Records that a child load balancer has declined the request with the given status. */
-    void afterDecline(DeclineReason reason, int status) {
+    void recordDecline(DeclineReason reason, int status) {
         lastFailure = reason.reply(status);
         if (reason == DeclineReason.UNANSWERED) {
             attempt.end(Outcome.RESET);
@@ -320,7 +320,7 @@ public final class EndpointSearch {
 
     /** Records that a connection is about to be opened. */
     ConnectRace.Entrant connecting(Endpoint endpoint) {
-        accounting.connecting(endpoint.address());
+        accounting.startConnecting(endpoint.address());
         return race.enter(endpoint, resources.loop().now());
     }
 
@@ -383,7 +383,7 @@ public final class EndpointSearch {
             // Retry the same endpoint once, without counting a failure. It probably closed an idle connection just as
             // the request was sent.
             reconnected = true;
-            attempt.again(endpoint);
+            attempt.repeatWith(endpoint);
             return endpoint;
         }
         lastFailure = LocalReply.UPSTREAM_RESET;

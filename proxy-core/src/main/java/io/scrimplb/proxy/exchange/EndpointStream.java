@@ -41,7 +41,7 @@ public interface EndpointStream {
      * @param part the data, which this stream releases
      * @param last whether this part completes the request, including any trailers
      */
-    void body(ByteBuf part, boolean last);
+    void sendBody(ByteBuf part, boolean last);
 
     /**
      * Ends the request body. Do not call this if the body was already ended by passing {@code last = true} to {@code
@@ -49,7 +49,7 @@ public interface EndpointStream {
      *
      * @param trailers the trailer lines still to be sent, each ending in CRLF; may be empty
      */
-    void bodyEnd(byte[] trailers);
+    void endBody(byte[] trailers);
 
     void flush();
 

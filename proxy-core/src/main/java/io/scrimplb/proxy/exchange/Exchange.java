@@ -189,7 +189,7 @@ public final class Exchange {
                 flushEndpoint();
             }
         } catch (RuntimeException e) {
-            resources.unexpectedFailure(e);
+            resources.reportUnexpectedFailure(e);
             if (client == from) {
                 clientGone();
                 from.cut(true);
@@ -198,7 +198,7 @@ public final class Exchange {
     }
 
     private FilterRunner filtersFor(RequestHead head) {
-        return pool.filters.of(client(), accounting.forwardedClient(), snapshot(), head, facts, trusted);
+        return pool.filters.setRequest(client(), accounting.forwardedClient(), snapshot(), head, facts, trusted);
     }
 
     /** Suspends, forwards or rejects the request, depending on what its filters have just decided. */
@@ -207,7 +207,7 @@ public final class Exchange {
         HeldRequest waiting = filters.held();
         Upstream upstream = filters.upstream();
         LocalReply refusal = filters.reply();
-        accounting.counters(filters.counters(), upstream);
+        accounting.attributeTo(filters.counters(), upstream);
         filters.clear();
         if (waiting != null) {
             hold(waiting);
@@ -230,7 +230,7 @@ public final class Exchange {
         if (subrequestStream != null) {
             // Start the subrequest in a separate task, because all exchanges on an event loop share buffers that this
             // request is still using.
-            resources.loop().executor().execute(() -> resources.guarded(() -> ask(waiting, subrequestStream)));
+            resources.loop().executor().execute(() -> resources.runGuarded(() -> ask(waiting, subrequestStream)));
         }
     }
 
@@ -262,7 +262,7 @@ public final class Exchange {
         facts.isPathQuery = from.isPathQuery();
         progress.begin(now());
         accounting.begin(from, head, facts, now(), NetworkSet.NONE);
-        accounting.counters(null, upstream);
+        accounting.attributeTo(null, upstream);
         forward(upstream, head, Unpooled.EMPTY_BUFFER);
     }
 
@@ -357,10 +357,10 @@ public final class Exchange {
         boolean done = request.done();
         boolean last = done && request.trailers().length == 0;
         if (part != null) {
-            to.body(part, last);
+            to.sendBody(part, last);
         }
         if (done && (part == null || !last)) {
-            to.bodyEnd(request.trailers());
+            to.endBody(request.trailers());
         }
     }
 
@@ -391,7 +391,7 @@ public final class Exchange {
     }
 
     /** Resumes forwarding the request body when the endpoint becomes writable. */
-    public void endpointWritable() {
+    public void onEndpointWritable() {
         progress.advanced(now());
         client().advance();
         flushEndpoint();
@@ -435,7 +435,7 @@ public final class Exchange {
      * answered with the error of its last failed attempt.
      */
     private void tryNextEndpoint() {
-        Endpoint next = search.attempt().next();
+        Endpoint next = search.attempt().pickNext();
         if (next != null) {
             use(next);
         } else if (!search.isConnecting() && !search.awaitPort(this::useAgain)) {
@@ -478,13 +478,13 @@ public final class Exchange {
     }
 
     private void useAgain(Endpoint chosen) {
-        search.attempt().again(chosen);
+        search.attempt().repeatWith(chosen);
         use(chosen);
     }
 
     private void connect(Endpoint chosen) {
         ConnectRace.Entrant entrant = search.connecting(chosen);
-        entrant.by(connector().connect(search.upstream(), chosen, this, search.connectTimeout()));
+        entrant.setPending(connector().connect(search.upstream(), chosen, this, search.connectTimeout()));
     }
 
     private Connector connector() {
@@ -521,11 +521,11 @@ public final class Exchange {
     // ---- The response
 
     /** Forwards an interim response (1xx). Some applications send many of them to show that they are still working. */
-    public void interimResponse(ResponseHead head) {
-        progress.interim();
+    public void onInterimResponse(ResponseHead head) {
+        progress.countInterim();
         if (facts.atLeastHttp11 && !isPreflight()) {
             facts.responseEdits.dropReserved(head.lines);
-            client().interim(head);
+            client().sendInterim(head);
             written();
         }
     }
@@ -539,7 +539,7 @@ public final class Exchange {
      *
      * @param body configured by this method to read the response body
      */
-    public void responseHead(ResponseHead head, MessageBody body) {
+    public void onResponseHead(ResponseHead head, MessageBody body) {
         if (head.status < 300 && client().mustUpgrade()) {
             fail(LocalReply.BAD_RESPONSE);
             return;
@@ -547,7 +547,7 @@ public final class Exchange {
         DeclineReason declined = search.declined(head, facts.responseEdits);
         if (declined != null && !progress.hasInterims()) {
             dropEndpoint();
-            search.afterDecline(declined, head.status);
+            search.recordDecline(declined, head.status);
             tryNextEndpoint();
             return;
         }
@@ -579,7 +579,7 @@ public final class Exchange {
         EndpointStream from = endpoint;
         answeredEarly = !request.done() || from == null || !from.isSent();
         request.drop();
-        client().responseHead(head, facts, framing, request.done());
+        client().sendHead(head, facts, framing, request.done());
         written();
     }
 
@@ -601,18 +601,18 @@ public final class Exchange {
      * @param part the data, which this method releases
      * @param last whether this part completes the response, including any trailers
      */
-    public void responseBody(ByteBuf part, boolean last) {
+    public void onResponseBody(ByteBuf part, boolean last) {
         ResponsePipeline stages = facts.stages;
         if (stages != null && stages.transforms()) {
             transform(stages, part, Step.CONTINUE);
             return;
         }
-        client().responseBody(part, last);
+        client().sendBody(part, last);
         written();
     }
 
     /**
-     * Returns the client's channel if the response body may be written to it directly, bypassing {@link #responseBody}.
+     * Returns the client's channel if the response body may be written to it directly, bypassing {@link #onResponseBody}.
      * Returns null otherwise.
      */
     public @Nullable Channel bypass() {
@@ -636,7 +636,7 @@ public final class Exchange {
         }
         charge();
         if (output != null) {
-            client().responseBody(output, false);
+            client().sendBody(output, false);
         }
         written();
         return facts.stages == stages;
@@ -673,21 +673,21 @@ public final class Exchange {
      * @param reusable whether the endpoint accepts another request on the connection
      * @param trailers trailer lines that were not sent with the body, each ending in CRLF; may be empty
      */
-    public void responseEnd(EndpointStream connection, boolean reusable, byte[] trailers) {
+    public void onResponseEnd(EndpointStream connection, boolean reusable, byte[] trailers) {
         endpoint = null;
         search.attempt().end(Outcome.ANSWERED);
         search.giveBack(connection, reusable && request.done() && !answeredEarly, facts.connectionLogin, client());
         byte[] passed = isPreflight() ? new byte[0] : trailers;
         ResponsePipeline stages = facts.stages;
         if (stages == null || !stages.transforms()) {
-            client().responseEnd(passed);
+            client().endResponse(passed);
             finish(null);
         } else if (transform(stages, Unpooled.EMPTY_BUFFER, Step.FINISH)) {
             ByteBuf lastChunk = stages.framing().end(passed, client().alloc());
             if (lastChunk != null) {
-                client().responseBody(lastChunk, true);
+                client().sendBody(lastChunk, true);
             }
-            client().responseEnd(stages.framing().trailers());
+            client().endResponse(stages.framing().trailers());
             finish(null);
         }
     }
@@ -727,7 +727,7 @@ public final class Exchange {
      * @param fault a constant string that describes the error
      * @param excerpt the invalid bytes (see {@link io.scrimplb.proxy.transport.MessageExcerpt}); may be empty
      */
-    public void badResponse(@Nullable String fault, String excerpt) {
+    public void failBadResponse(@Nullable String fault, String excerpt) {
         search.logBadResponse(String.valueOf(fault), excerpt);
         endpoint = null;
         fail(LocalReply.BAD_RESPONSE);
@@ -741,7 +741,7 @@ public final class Exchange {
         if (progress.responseStarted() || (progress.hasInterims() && facts.atLeastHttp11)) {
             fail(LocalReply.UPSTREAM_RESET);
         } else if (connection.answering()) {
-            badResponse("the connection was closed in the middle of the response header", "");
+            failBadResponse("the connection was closed in the middle of the response header", "");
         } else if (!request.mayResend(connection.untouched())) {
             fail(LocalReply.UPSTREAM_RESET);
         } else {
@@ -783,7 +783,7 @@ public final class Exchange {
     }
 
     /** Resumes reading the response when the client becomes writable. */
-    public void clientWritable() {
+    public void onClientWritable() {
         progress.advanced(now());
         EndpointStream from = endpoint;
         if (from != null) {
@@ -826,8 +826,8 @@ public final class Exchange {
             }
             return;
         }
-        search.attempt().age(nowNanos);
-        if (leftEndpoint(from)) {
+        search.attempt().updateAge(nowNanos);
+        if (resendIfUnresponsive(from)) {
             return;
         }
         LocalReply overdue = progress.overdue(nowNanos, deadlines(), client(), from, request, facts.expectsContinue);
@@ -842,13 +842,13 @@ public final class Exchange {
      *
      * @return true if the request was resent or has failed, false if it keeps waiting
      */
-    private boolean leftEndpoint(EndpointStream from) {
+    private boolean resendIfUnresponsive(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
             return false;
         }
         Attempt attempt = search.attempt();
         if (request.done()) {
-            attempt.waiting(request.endNanos());
+            attempt.recordWait(request.endNanos());
         }
         boolean gone = attempt.needsHostCheck() && attempt.isHostGone(from.hostSilence());
         if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
@@ -1031,12 +1031,12 @@ public final class Exchange {
         held = null;
         subrequest = null;
         if (asking != null) {
-            resources.guarded(asking::clientGone);
+            resources.runGuarded(asking::clientGone);
         }
         if (to != null) {
             to.abandon();
         } else if (waiting != null) {
-            resources.guarded(waiting::abandon);
+            resources.runGuarded(waiting::abandon);
         } else {
             search.abandon();
         }

@@ -45,7 +45,7 @@ final class ExchangeProgress {
         watch.restart(nowNanos);
     }
 
-    void interim() {
+    void countInterim() {
         interims++;
     }
 
@@ -91,7 +91,7 @@ final class ExchangeProgress {
         }
         // Measure how long this request has made no progress. While we are only uploading, ignore data sent to the
         // client, because it belongs to other requests on the same connection.
-        long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
+        long still = watch.measureStall(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !request.done() && !awaitsContinue && endpoint.isWritable();
         boolean clientReads = responseStarted && !client.isWritable();
@@ -102,7 +102,7 @@ final class ExchangeProgress {
             // The endpoint may need the rest of the body to continue. In a gRPC stream, either side may be the idle
             // one.
             boolean owesBody = clientSends && !request.unframed();
-            long pausedNanos = unread.still(client.pendingMark() + client.bytesTaken(), nowNanos);
+            long pausedNanos = unread.measureStall(client.pendingMark() + client.bytesTaken(), nowNanos);
             if (isTooSlow(clientReads, clientReads ? client.bytesTransmitted() : 0, deadlines, nowNanos)
                     || ((clientReads || owesBody) && still > deadlines.tunnelIdle())
                     || (pausedNanos > deadlines.clientIdle() && !mayStayPaused(client, pausedNanos))) {

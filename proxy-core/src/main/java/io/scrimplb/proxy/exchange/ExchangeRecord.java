@@ -121,7 +121,7 @@ public final class ExchangeRecord {
     }
 
     /** Sets the counters and the upstream to which the request is attributed. */
-    void counters(@Nullable RequestCounters routeCounters, @Nullable Upstream routed) {
+    void attributeTo(@Nullable RequestCounters routeCounters, @Nullable Upstream routed) {
         counters = routeCounters;
         upstream = routed;
     }
@@ -132,7 +132,7 @@ public final class ExchangeRecord {
         return request.capacity() + (about == null ? 0 : about.keptBytes());
     }
 
-    void connecting(InetSocketAddress to) {
+    void startConnecting(InetSocketAddress to) {
         endpoint = to;
         connectNanos = -1;
     }
@@ -221,7 +221,7 @@ public final class ExchangeRecord {
             }
         }
         if (cause != null) {
-            application.error(loop, cause);
+            application.countError(loop, cause);
         }
         try {
             log(stream, cause, total, retries);
@@ -309,7 +309,7 @@ public final class ExchangeRecord {
         usage.request(loop);
         usage.transferred(loop, stream.bytesIn() - stream.bytesInBeforeHead(), bytesOut);
         if (cause != null) {
-            usage.error(loop, cause);
+            usage.countError(loop, cause);
         }
         RouteTable table = resources.context().snapshot().routes(stream.listener());
         if (table != null) {

@@ -83,17 +83,17 @@ public final class ExchangeResources {
     }
 
     /** Counts and logs an unexpected failure. */
-    public void unexpectedFailure(Throwable cause) {
-        context.unattributed().error(loop.index(), ErrorCause.INTERNAL);
+    public void reportUnexpectedFailure(Throwable cause) {
+        context.unattributed().countError(loop.index(), ErrorCause.INTERNAL);
         logFailure(cause);
     }
 
     /** Runs a filter's or responder's cleanup and logs any exception, so that the exchange can still end. */
-    void guarded(Runnable cleanup) {
+    void runGuarded(Runnable cleanup) {
         try {
             cleanup.run();
         } catch (Throwable e) {
-            unexpectedFailure(e);
+            reportUnexpectedFailure(e);
         }
     }
 

@@ -74,7 +74,7 @@ final class FilterRunner extends FilteredRequest {
     }
 
     /** Sets the request for {@link #begin} or {@link #resume}. */
-    FilterRunner of(
+    FilterRunner setRequest(
             ClientStream from,
             @Nullable InetAddress forwardedClient,
             Snapshot current,
@@ -333,7 +333,7 @@ final class FilterRunner extends FilteredRequest {
         }
         HeldRequest waiting = held;
         if (waiting != null) {
-            waiting.at(chain, index + 1, route);
+            waiting.setResumePoint(chain, index + 1, route);
             return false;
         }
         reply = own;
@@ -364,7 +364,7 @@ final class FilterRunner extends FilteredRequest {
         HeldRequest waiting = held;
         held = null;
         if (waiting != null) {
-            resources.guarded(waiting::abandon);
+            resources.runGuarded(waiting::abandon);
         }
         return LocalReply.INTERNAL_ERROR;
     }
@@ -489,7 +489,7 @@ final class FilterRunner extends FilteredRequest {
     }
 
     @Override
-    public void afterFilters(RequestFilter step) {
+    public void runAfterFilters(RequestFilter step) {
         RequestFacts known = facts();
         if (known.lastSteps == null) {
             known.lastSteps = new ArrayList<>(1);
@@ -524,7 +524,7 @@ final class FilterRunner extends FilteredRequest {
         var asking = new SubrequestStream(
                 subrequest, askedMethod, stream(), client(), facts().requestId(), answer::complete);
         HeldRequest waiting = suspend(asking::abort);
-        waiting.awaits(asking);
+        waiting.setSubrequest(asking);
         var unused = answer.thenAccept(result -> waiting.resume(then.apply(result)));
     }
 

@@ -45,7 +45,7 @@ final class HeldRequest implements SuspendedRequest {
      * @param following the index of the next filter in the chain
      * @param found the route, or null if the request has not been routed yet
      */
-    void at(FilterChain in, int following, @Nullable Route found) {
+    void setResumePoint(FilterChain in, int following, @Nullable Route found) {
         chain = in;
         next = following;
         route = found;
@@ -92,7 +92,7 @@ final class HeldRequest implements SuspendedRequest {
     }
 
     /** Records that this request is waiting for a subrequest. The subrequest's memory is charged to this request. */
-    void awaits(SubrequestStream asking) {
+    void setSubrequest(SubrequestStream asking) {
         subrequestStream = asking;
     }
 

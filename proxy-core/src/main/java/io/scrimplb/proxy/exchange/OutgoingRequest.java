@@ -70,13 +70,13 @@ public final class OutgoingRequest {
         // Forward an HTTP/2 body until its stream ends. The exception is a body with a Content-Length going to an
         // HTTP/1.1 endpoint, where we must count the bytes.
         if (head.http2 && !head.endsStream && (unknownLength || !framed)) {
-            body.untilEnd(framed, true);
+            body.expectUntilEnd(framed, true);
         } else if (head.lines.chunked) {
-            body.chunked(framed, head.announcesTrailers, false);
+            body.expectChunked(framed, head.announcesTrailers, false);
         } else if (head.lines.contentLength > 0) {
-            body.length(head.lines.contentLength);
+            body.expectLength(head.lines.contentLength);
         } else {
-            body.none();
+            body.expectNone();
         }
     }
 

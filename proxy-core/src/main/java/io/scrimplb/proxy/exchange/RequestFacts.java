@@ -238,7 +238,7 @@ public final class RequestFacts {
                 return size;
             }
         }
-        ids.next(requestId, 0);
+        ids.writeNext(requestId, 0);
         return RequestIds.LENGTH;
     }
 

@@ -72,51 +72,51 @@ public final class RequestWriter {
         out.put(head.bytes, 0, head.methodEnd + 1);
         RewrittenTarget rewritten = facts.rewritten;
         String host = rewritten == null ? null : rewritten.host();
-        target(head, rewritten, out);
+        writeTarget(head, rewritten, out);
         out.put(VERSION);
         if (host != null) {
             out.put(HOST);
             out.put(host.getBytes(US_ASCII));
-            out.crlf();
+            out.putCrlf();
         } else if (head.absoluteTarget || head.authorityEnd == head.authorityStart) {
-            authorityLine(HOST, head, peer, out);
+            writeAuthority(HOST, head, peer, out);
         }
         HeaderEdits edits = facts.requestEdits.count() == 0 ? null : facts.requestEdits;
         copyLines(head, trusted, host == null && !head.absoluteTarget, edits, out);
         if (edits != null) {
             edits.write(out);
         }
-        framing(head, out);
+        writeFraming(head, out);
         if (head.upgrade) {
             out.put(UPGRADE);
             out.put(head.bytes, head.lines.valueStart[head.upgradeLine], head.lines.valueEnd[head.upgradeLine]);
-            out.crlf();
+            out.putCrlf();
         } else {
-            connection(head, last, out);
+            writeConnection(head, last, out);
         }
         if (trusted) {
             extendForwarding(head, peer, facts.soleForwardedFor, out);
         } else {
             out.put(X_FORWARDED_FOR);
             out.put(peer.address());
-            out.crlf();
-            protoLine(peer, out);
-            authorityLine(X_FORWARDED_HOST, head, peer, out);
-            portLine(head, peer, NO_LINE, NO_LINE, out);
+            out.putCrlf();
+            writeProto(peer, out);
+            writeAuthority(X_FORWARDED_HOST, head, peer, out);
+            writePort(head, peer, NO_LINE, NO_LINE, out);
         }
         if (edits == null || !edits.drops(X_REAL_IP, 0, X_REAL_IP.length - ": ".length())) {
             out.put(X_REAL_IP);
             out.put(facts.forwardedClient == null ? peer.address() : facts.forwardedClient);
-            out.crlf();
+            out.putCrlf();
         }
         out.put(X_REQUEST_ID);
         facts.putRequestId(out);
-        out.crlf();
+        out.putCrlf();
         CdnLoop.write(head, facts.fromParent, out);
-        out.crlf();
+        out.putCrlf();
     }
 
-    private static void target(RequestHead head, @Nullable RewrittenTarget rewritten, HeadBuffer out) {
+    private static void writeTarget(RequestHead head, @Nullable RewrittenTarget rewritten, HeadBuffer out) {
         RequestPath path = rewritten == null ? null : rewritten.path();
         int end = rewritten != null && rewritten.isPreflight() ? head.pathEnd : head.targetEnd;
         if (path != null) {
@@ -144,14 +144,14 @@ public final class RequestWriter {
      * Writes a header containing the requested host. If an HTTP/1.0 client sent no host, the address that it connected
      * to is used.
      */
-    private static void authorityLine(byte[] name, RequestHead head, ClientPeer peer, HeadBuffer out) {
+    private static void writeAuthority(byte[] name, RequestHead head, ClientPeer peer, HeadBuffer out) {
         out.put(name);
         if (head.authorityEnd > head.authorityStart) {
             out.put(head.bytes, head.authorityStart, head.authorityEnd);
         } else {
             out.put(peer.localAuthority());
         }
-        out.crlf();
+        out.putCrlf();
     }
 
     /** Copies the header lines that may be forwarded. Adjacent lines are copied in one operation for speed. */
@@ -185,7 +185,7 @@ public final class RequestWriter {
      * Writes the {@code Connection} header. The value "close" is never combined with other options, because some
      * servers, such as Python's, would then not recognize it.
      */
-    private static void connection(RequestHead head, boolean last, HeadBuffer out) {
+    private static void writeConnection(RequestHead head, boolean last, HeadBuffer out) {
         if (head.wantsTrailers) {
             out.put(TE_TRAILERS);
         }
@@ -196,13 +196,13 @@ public final class RequestWriter {
         }
     }
 
-    private static void framing(RequestHead head, HeadBuffer out) {
+    private static void writeFraming(RequestHead head, HeadBuffer out) {
         if (head.unknownLength()) {
             out.put(CHUNKED);
         } else if (head.lines.contentLength != HeaderLines.NO_LENGTH) {
             out.put(CONTENT_LENGTH);
             out.putNumber(head.lines.contentLength);
-            out.crlf();
+            out.putCrlf();
         }
         if (head.expectsContinue && head.hasBody()) {
             out.put(EXPECT);
@@ -236,19 +236,19 @@ public final class RequestWriter {
             }
         }
         out.put(client == null ? peer.address() : client);
-        out.crlf();
+        out.putCrlf();
         if (protoLine == NO_LINE) {
-            protoLine(peer, out);
+            writeProto(peer, out);
         }
         if (hostLine == NO_LINE) {
-            authorityLine(X_FORWARDED_HOST, head, peer, out);
+            writeAuthority(X_FORWARDED_HOST, head, peer, out);
         }
         if (!portGiven) {
-            portLine(head, peer, hostLine, protoLine, out);
+            writePort(head, peer, hostLine, protoLine, out);
         }
     }
 
-    private static void protoLine(ClientPeer peer, HeadBuffer out) {
+    private static void writeProto(ClientPeer peer, HeadBuffer out) {
         out.put(peer.secure() ? X_FORWARDED_PROTO_HTTPS : X_FORWARDED_PROTO);
     }
 
@@ -259,7 +259,7 @@ public final class RequestWriter {
      * @param hostLine the index of a trusted {@code X-Forwarded-Host}, or {@link #NO_LINE}
      * @param protoLine the index of a trusted {@code X-Forwarded-Proto}, or {@link #NO_LINE}
      */
-    private static void portLine(RequestHead head, ClientPeer peer, int hostLine, int protoLine, HeadBuffer out) {
+    private static void writePort(RequestHead head, ClientPeer peer, int hostLine, int protoLine, HeadBuffer out) {
         int start = hostLine == NO_LINE ? head.authorityStart : head.lines.valueStart[hostLine];
         int end = hostLine == NO_LINE ? head.authorityEnd : firstElementEnd(head, hostLine);
         int digits = end;
@@ -275,7 +275,7 @@ public final class RequestWriter {
             boolean secure = protoLine == NO_LINE ? peer.secure() : namesTls(head, protoLine);
             out.putNumber(secure ? HTTPS_PORT : HTTP_PORT);
         }
-        out.crlf();
+        out.putCrlf();
     }
 
     private static boolean namesTls(RequestHead head, int protoLine) {

@@ -108,7 +108,7 @@ public final class ResponderStream implements EndpointStream {
         endpoint = exchange.search().attempt().endpoint();
         if (head.lines.chunked && !request.unframed()) {
             chunks = new MessageBody();
-            chunks.chunked(false, false, false);
+            chunks.expectChunked(false, false, false);
         }
     }
 
@@ -119,7 +119,7 @@ public final class ResponderStream implements EndpointStream {
             task.run();
         } catch (Throwable e) {
             if (exchange == null) {
-                resources.unexpectedFailure(e);
+                resources.reportUnexpectedFailure(e);
             } else {
                 exchange.extensionFailed(e);
             }
@@ -145,7 +145,7 @@ public final class ResponderStream implements EndpointStream {
             Runnable last = cleanup;
             cleanup = null;
             if (last != null) {
-                resources.guarded(last);
+                resources.runGuarded(last);
             }
         } else if (!scheduled
                 && ((reader != null && isReadable()) || (writer != null && clientReads) || turnBytes >= TURN_BYTES)) {
@@ -178,7 +178,7 @@ public final class ResponderStream implements EndpointStream {
                 data.release();
             }
             if (exchange != null) {
-                exchange.endpointWritable();
+                exchange.onEndpointWritable();
             }
         }
     }
@@ -188,7 +188,7 @@ public final class ResponderStream implements EndpointStream {
     @Override
     public void send(OutgoingRequest request) {
         HeadBuffer first = request.first();
-        body(
+        sendBody(
                 Unpooled.wrappedBuffer(first.array(), request.headLength(), first.length() - request.headLength()),
                 request.done());
         if (endpoint == null) {
@@ -203,7 +203,7 @@ public final class ResponderStream implements EndpointStream {
     }
 
     @Override
-    public void body(ByteBuf received, boolean last) {
+    public void sendBody(ByteBuf received, boolean last) {
         ByteBuf part = chunks == null ? received : decode(chunks, received);
         try {
             if (part.isReadable()) {
@@ -230,8 +230,8 @@ public final class ResponderStream implements EndpointStream {
     }
 
     @Override
-    public void bodyEnd(byte[] trailers) {
-        body(Unpooled.EMPTY_BUFFER, true);
+    public void endBody(byte[] trailers) {
+        sendBody(Unpooled.EMPTY_BUFFER, true);
     }
 
     @Override
@@ -339,7 +339,7 @@ public final class ResponderStream implements EndpointStream {
             if (exchange != null && continueDue && !headSent) {
                 continueDue = false;
                 resources.responseHead().parse(CONTINUE, CONTINUE.length);
-                exchange.interimResponse(resources.responseHead());
+                exchange.onInterimResponse(resources.responseHead());
             }
         }
 
@@ -365,7 +365,7 @@ public final class ResponderStream implements EndpointStream {
             head.set(encoded);
             headSent = true;
             if (exchange != null) {
-                exchange.responseHead(head, response);
+                exchange.onResponseHead(head, response);
                 forward(null);
             }
         }
@@ -377,7 +377,7 @@ public final class ResponderStream implements EndpointStream {
                 unread = Unpooled.EMPTY_BUFFER;
                 Exchange current = Objects.requireNonNull(exchange);
                 current.request().startDiscarding();
-                current.endpointWritable();
+                current.onEndpointWritable();
             }
         }
 
@@ -417,10 +417,10 @@ public final class ResponderStream implements EndpointStream {
 
         private void forward(@Nullable ByteBuf part) {
             if (part != null) {
-                Objects.requireNonNull(exchange).responseBody(part, response.done());
+                Objects.requireNonNull(exchange).onResponseBody(part, response.done());
             }
             if (exchange != null && response.done()) {
-                exchange.responseEnd(ResponderStream.this, false, TrailerFields.NONE);
+                exchange.onResponseEnd(ResponderStream.this, false, TrailerFields.NONE);
             }
         }
 
@@ -431,7 +431,7 @@ public final class ResponderStream implements EndpointStream {
         }
 
         @Override
-        public void whenWritable(Runnable task) {
+        public void runWhenWritable(Runnable task) {
             checkTurn();
             writer = task;
         }
@@ -455,7 +455,7 @@ public final class ResponderStream implements EndpointStream {
             cleanup = earlier == null
                     ? task
                     : () -> {
-                        resources.guarded(earlier);
+                        resources.runGuarded(earlier);
                         task.run();
                     };
         }

@@ -167,7 +167,7 @@ final class ResponsePipeline implements ResponseStage.Response {
         if (!transforms()) {
             return source;
         }
-        source.contentOf(head, isHead);
+        source.expectContentOf(head, isHead);
         head.dropFraming();
         if (head.bodiless(isHead)) {
             close();
@@ -285,7 +285,7 @@ final class ResponsePipeline implements ResponseStage.Response {
     }
 
     void close() {
-        transformers.forEach(transformer -> resources.guarded(transformer::close));
+        transformers.forEach(transformer -> resources.runGuarded(transformer::close));
         transformers.clear();
     }
 

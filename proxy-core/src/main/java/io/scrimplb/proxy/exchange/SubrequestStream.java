@@ -162,17 +162,17 @@ final class SubrequestStream implements ClientStream {
     // ---- The response
 
     @Override
-    public void interim(ResponseHead head) {}
+    public void sendInterim(ResponseHead head) {}
 
     @Override
-    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody framing, boolean mayPersist) {
+    public void sendHead(ResponseHead head, RequestFacts facts, MessageBody framing, boolean mayPersist) {
         status = head.status;
         headers = head.lines.toList(line -> head.passes(line, null));
-        framing.contentOf(head, false);
+        framing.expectContentOf(head, false);
     }
 
     @Override
-    public void responseBody(ByteBuf part, boolean last) {
+    public void sendBody(ByteBuf part, boolean last) {
         tooLong |= body.size() + part.readableBytes() > maxBodyBytes;
         if (!tooLong) {
             body.writeBytes(ByteBufUtil.getBytes(part));
@@ -181,7 +181,7 @@ final class SubrequestStream implements ClientStream {
     }
 
     @Override
-    public void responseEnd(byte[] trailers) {
+    public void endResponse(byte[] trailers) {
         finish(tooLong ? LocalReply.BAD_RESPONSE : response());
     }
 

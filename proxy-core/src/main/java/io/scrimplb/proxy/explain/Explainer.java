@@ -54,7 +54,7 @@ public final class Explainer {
             steps.advise(listeners.elsewhere(request));
             return steps.build();
         }
-        steps.listener(open);
+        steps.recordListener(open);
         ListenerHandle handle = open.handle();
         Upstream session = snapshot.session(handle);
         CompiledListener http = snapshot.http(handle);
@@ -90,7 +90,7 @@ public final class Explainer {
                             + " of this client");
             return;
         }
-        steps.upstream(new UpstreamPreview(upstream, new BalancedSession(request.client())), upstream, true);
+        steps.recordUpstream(new UpstreamPreview(upstream, new BalancedSession(request.client())), upstream, true);
     }
 
     private void serve(HypotheticalRequest request, OpenListeners.Open open, boolean tls, ExplanationBuilder steps) {
@@ -134,7 +134,7 @@ public final class Explainer {
             steps.advise(List.of("Configure a certificate, or let the load balancer obtain one through ACME."));
             return false;
         }
-        steps.certificate(certificate);
+        steps.recordCertificate(certificate);
         return true;
     }
 
@@ -155,12 +155,12 @@ public final class Explainer {
             adviseUnban(preview.client(), steps);
             return;
         }
-        steps.filters(preview.filters());
+        steps.recordFilters(preview.filters());
         Route route = preview.route();
         LocalReply reply = preview.reply();
         CompiledListener listener = snapshot.http(open.handle());
         if (listener != null) {
-            steps.routes(listener.routes().list(head.host()), head.path().decodedText(), route);
+            steps.recordRoutes(listener.routes().list(head.host()), head.path().decodedText(), route);
         }
         if (reply != null) {
             steps.end(reply);
@@ -171,7 +171,8 @@ public final class Explainer {
         if (reply == null && preview.hasResponder()) {
             steps.end(Fate.Kind.FORWARDED, "to a responder inside the load balancer");
         } else if (route != null) {
-            steps.upstream(new UpstreamPreview(route.upstream(), preview.view()), route.upstream(), reply == null);
+            steps.recordUpstream(
+                    new UpstreamPreview(route.upstream(), preview.view()), route.upstream(), reply == null);
         }
     }
 }

@@ -47,11 +47,11 @@ final class ExplanationBuilder {
         this.request = request;
     }
 
-    void listener(OpenListeners.Open open) {
+    void recordListener(OpenListeners.Open open) {
         listener = Optional.of(new ListenerStep(open.handle().name(), Endpoint.label(open.address()), open.protocol()));
     }
 
-    void certificate(ServerCertificate shown) {
+    void recordCertificate(ServerCertificate shown) {
         Instant expires = shown.leaf().getNotAfter().toInstant();
         boolean matches = shown.isFor(request.host());
         CertificateStep step = new CertificateStep(
@@ -70,7 +70,7 @@ final class ExplanationBuilder {
         filters.add(new FilterStep("passthrough", false, "relays the TLS connection without decrypting it", true));
     }
 
-    void filters(List<PassedFilter> passed) {
+    void recordFilters(List<PassedFilter> passed) {
         for (PassedFilter passedFilter : passed) {
             LocalReply reply = passedFilter.reply();
             filters.add(new FilterStep(
@@ -94,13 +94,13 @@ final class ExplanationBuilder {
         } else if (filter.suspends()) {
             effects.add("holds the request");
         } else {
-            edits("request", filter.requestEdits(), effects);
-            edits("response", filter.responseEdits(), effects);
+            addEdits("request", filter.requestEdits(), effects);
+            addEdits("response", filter.responseEdits(), effects);
         }
         return effects.isEmpty() ? "lets the request pass" : String.join("; ", effects);
     }
 
-    private static void edits(String message, HeaderEdits edits, List<String> effects) {
+    private static void addEdits(String message, HeaderEdits edits, List<String> effects) {
         if (edits.count() > 0) {
             effects.add(IntStream.range(0, edits.count())
                     .mapToObj(i -> edits.get(i).name())
@@ -116,7 +116,7 @@ final class ExplanationBuilder {
      * @param path the normalised path
      * @param taken the selected route, or null if there is none
      */
-    void routes(List<ListedRoute> ofHost, String path, @Nullable Route taken) {
+    void recordRoutes(List<ListedRoute> ofHost, String path, @Nullable Route taken) {
         List<ListedRoute> all = new ArrayList<>(ofHost);
         all.sort(Comparator.comparing((ListedRoute candidate) -> !candidate.matches(path))
                 .thenComparing(candidate -> candidate.matches(path) ? 0 : -common(candidate.pathPrefix(), path)));
@@ -146,7 +146,7 @@ final class ExplanationBuilder {
      *
      * @param reached false if a filter answers the request before it reaches the application
      */
-    void upstream(UpstreamPreview preview, Upstream to, boolean reached) {
+    void recordUpstream(UpstreamPreview preview, Upstream to, boolean reached) {
         upstream = Optional.of(preview.step());
         if (!reached || fate != null) {
             return;

@@ -65,7 +65,7 @@ final class UpstreamPreview {
                         CHOICES,
                         MAX_EVALUATIONS / Math.max(1, upstream.endpoints().size())));
         this.queues = EndpointChoice.mustQueue(upstream);
-        pick.at(System.nanoTime());
+        pick.setTime(System.nanoTime());
         pick.limit(upstream.limits().maxInFlight());
         if (upstream.balancer().reads()) {
             upstream.balancer().read(request, pick);

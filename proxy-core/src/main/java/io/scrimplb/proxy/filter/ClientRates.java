@@ -66,7 +66,7 @@ public final class ClientRates {
     }
 
     /** Sets the number of other load balancers. If it is 0, no usage is collected for reports. */
-    public void others(int count) {
+    public void setPeerCount(int count) {
         others = count;
     }
 

@@ -591,7 +591,7 @@ public final class FilterChain {
                 headers.editRequest(head, client, edits);
             } else if (filter instanceof RewriteFilter rewrite
                     && !rewrite.host().isEmpty()) {
-                target.host(rewrite.host());
+                target.setHostIfAbsent(rewrite.host());
             }
         }
     }

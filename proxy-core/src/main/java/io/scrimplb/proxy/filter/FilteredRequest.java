@@ -136,7 +136,7 @@ public abstract class FilteredRequest {
      * Runs {@code step} once the request has passed all filters or has been answered, so that {@link #user} is final. The
      * step must not suspend the request.
      */
-    public void afterFilters(RequestFilter step) {}
+    public void runAfterFilters(RequestFilter step) {}
 
     /** Asks for compression of the response, or forbids it. */
     public abstract void compress(CompressSpec spec);

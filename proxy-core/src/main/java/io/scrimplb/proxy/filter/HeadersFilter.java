@@ -146,7 +146,7 @@ final class HeadersFilter implements RequestFilter {
     public @Nullable LocalReply apply(FilteredRequest request) {
         InetAddress client = hasPlaceholders ? request.client() : null;
         if (needsUser) {
-            request.afterFilters(this::insertUser);
+            request.runAfterFilters(this::insertUser);
         }
         boolean fits = put(responseChanges, request.head(), client, request.responseEdits())
                 && put(requestChanges, request.head(), client, request.requestEdits());
@@ -157,7 +157,7 @@ final class HeadersFilter implements RequestFilter {
     public void prepareResponse(FilteredRequest request) {
         put(responseChanges, request.head(), request.client(), request.responseEdits());
         if (needsUser) {
-            request.afterFilters(this::insertUser);
+            request.runAfterFilters(this::insertUser);
         }
     }
 

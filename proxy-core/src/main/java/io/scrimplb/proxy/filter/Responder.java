@@ -87,7 +87,7 @@ public interface Responder extends FilterSpec {
         boolean isWritable();
 
         /** Runs a task once, as soon as {@link #isWritable} is true. Replaces any pending task. */
-        void whenWritable(Runnable task);
+        void runWhenWritable(Runnable task);
 
         /**
          * Reports how much memory the responder currently holds for this call. The amount is charged to the proxy's

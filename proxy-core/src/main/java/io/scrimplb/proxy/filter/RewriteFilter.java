@@ -108,14 +108,14 @@ final class RewriteFilter implements PathMatchingFilter {
     public @Nullable LocalReply apply(FilteredRequest request) {
         RequestHead head = request.head();
         RewrittenTarget target = request.rewrite();
-        if (!host.isEmpty() && target.host(host)) {
+        if (!host.isEmpty() && target.setHostIfAbsent(host)) {
             request.explain(() -> "the application gets Host: " + host);
         }
         if (path.isEmpty() || target.path() != null || head.bytes[head.pathStart] == '*') {
             return null;
         }
         if (whole) {
-            target.path(RequestPath.of(path), null, null);
+            target.setPath(RequestPath.of(path), null, null);
         } else {
             LocalReply reply = replacePrefix(request, target);
             if (reply != null || target.path() == null) {
@@ -152,7 +152,7 @@ final class RewriteFilter implements PathMatchingFilter {
         if (rewritten.anyReading(reach, reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
             return RequestPath.AMBIGUOUS;
         }
-        target.path(rewritten, inside, encoded(prefix));
+        target.setPath(rewritten, inside, encoded(prefix));
         if (!prefix.isEmpty()) {
             request.editRequest(HeaderEdit.set(PREFIX_HEADER, encoded(prefix)));
         }

@@ -76,13 +76,13 @@ public final class RewrittenTarget implements ResponseStage {
     }
 
     /** Sets the rewritten host if none is set yet. Returns whether this call set it. */
-    boolean host(String wanted) {
+    boolean setHostIfAbsent(String wanted) {
         boolean first = host == null;
         host = first ? wanted : host;
         return first;
     }
 
-    void path(RequestPath wanted, @Nullable String applicationPrefix, @Nullable String clientPrefix) {
+    void setPath(RequestPath wanted, @Nullable String applicationPrefix, @Nullable String clientPrefix) {
         path = wanted;
         inside = applicationPrefix;
         outside = clientPrefix;

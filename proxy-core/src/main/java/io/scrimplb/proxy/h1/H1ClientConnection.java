@@ -161,7 +161,7 @@ public final class H1ClientConnection extends SweepableHandler {
         h1.loop.tick();
         Exchange current = exchange;
         if (current != null) {
-            current.clientWritable();
+            current.onClientWritable();
         } else {
             advance();
         }
@@ -183,7 +183,7 @@ public final class H1ClientConnection extends SweepableHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
-            h1.exchanges.unexpectedFailure(cause);
+            h1.exchanges.reportUnexpectedFailure(cause);
         }
         context.close();
     }
@@ -206,7 +206,7 @@ public final class H1ClientConnection extends SweepableHandler {
                 };
             }
         } catch (RuntimeException e) {
-            h1.exchanges.unexpectedFailure(e);
+            h1.exchanges.reportUnexpectedFailure(e);
             context().close();
         } finally {
             advancing = false;
@@ -390,7 +390,7 @@ public final class H1ClientConnection extends SweepableHandler {
             }
         } else {
             leave();
-            LingeringClose.of(h1.loop, channel, more, stallNanos, pause == null ? null : pause::permits);
+            LingeringClose.start(h1.loop, channel, more, stallNanos, pause == null ? null : pause::permits);
         }
     }
 
@@ -441,7 +441,8 @@ public final class H1ClientConnection extends SweepableHandler {
             bound.closeRetired();
         }
         Exchange current = exchange;
-        if (inputEnded && isOverdue(watch.still(stream.pendingMark() + stream.bytesOut(), nowNanos), deadlines)) {
+        if (inputEnded
+                && isOverdue(watch.measureStall(stream.pendingMark() + stream.bytesOut(), nowNanos), deadlines)) {
             // The client has closed its side, and the idle timeout has passed without progress. The client is most
             // likely gone, so close the connection.
             context().close();
@@ -453,7 +454,7 @@ public final class H1ClientConnection extends SweepableHandler {
             }
         } else if (input.isEmpty() && mustClose()) {
             drain();
-        } else if (isOverdue(watch.still(stream.pendingMark(), nowNanos), deadlines)) {
+        } else if (isOverdue(watch.measureStall(stream.pendingMark(), nowNanos), deadlines)) {
             if (stream.isWritable()) {
                 context().channel().close();
             } else {
@@ -546,7 +547,7 @@ public final class H1ClientConnection extends SweepableHandler {
     public void drain() {
         if (phase == Phase.HEAD && input.isEmpty() && mustClose()) {
             long patienceNanos = stream.bytesIn() == 0 ? h1.context.firstRequestNanos() : h1.context.lastRequestNanos();
-            if (watch.still(stream.pendingMark(), h1.loop.tick()) >= patienceNanos) {
+            if (watch.measureStall(stream.pendingMark(), h1.loop.tick()) >= patienceNanos) {
                 close(false);
             }
         }

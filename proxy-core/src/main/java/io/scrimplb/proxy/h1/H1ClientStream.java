@@ -66,29 +66,29 @@ final class H1ClientStream implements ClientStream {
     }
 
     @Override
-    public void interim(ResponseHead head) {
+    public void sendInterim(ResponseHead head) {
         write(h1.responseWriter.writeInterim(head));
     }
 
     @Override
-    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
+    public void sendHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
         framing.decide(head, facts, body, mayPersist && !connection.mustClose());
         write(framing.write(head, h1.responseWriter, facts.responseEdits()));
     }
 
     @Override
-    public void responseBody(ByteBuf part, boolean last) {
+    public void sendBody(ByteBuf part, boolean last) {
         countOut(part.readableBytes());
         sending.put(channel(), part);
     }
 
     /** Does nothing, because in HTTP/1.1 any trailers have already been sent with the last chunk of the body. */
     @Override
-    public void responseEnd(byte[] trailers) {}
+    public void endResponse(byte[] trailers) {}
 
     @Override
     public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
-        framing.local(facts.keepAlive && mayPersist && !connection.mustClose());
+        framing.frameLocalReply(facts.keepAlive && mayPersist && !connection.mustClose());
         write(reply.render(facts.prefersJson, facts.requestId(), framing.persistent(), !facts.isHead));
     }
 
@@ -133,7 +133,7 @@ final class H1ClientStream implements ClientStream {
     @Override
     public void upgraded(
             ResponseHead head, ByteRelay.Events upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
-        interim(head);
+        sendInterim(head);
         flush();
         Channel client = channel();
         ByteBuf early = connection.leaveWithInput();

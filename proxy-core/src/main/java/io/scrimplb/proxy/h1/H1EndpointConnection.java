@@ -198,7 +198,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void idleSinceNanos(long nanos) {
+    public void setIdleSinceNanos(long nanos) {
         idleSinceNanos = nanos;
     }
 
@@ -238,13 +238,13 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public void body(ByteBuf part, boolean last) {
-        output.body(part, last);
+    public void sendBody(ByteBuf part, boolean last) {
+        output.writeBody(part, last);
     }
 
     @Override
-    public void bodyEnd(byte[] trailers) {
-        output.bodyEnd(trailers);
+    public void endBody(byte[] trailers) {
+        output.endBody(trailers);
     }
 
     @Override
@@ -357,7 +357,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             Exchange blamed = exchange;
             if (blamed != null) {
                 exchange = null;
-                blamed.badResponse(e.getMessage(), MessageExcerpt.around(in));
+                blamed.failBadResponse(e.getMessage(), MessageExcerpt.around(in));
             }
             close();
         } finally {
@@ -399,14 +399,14 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
                 refuse(current, wrong, "");
             }
         } else if (head.status < 200) {
-            current.interimResponse(head);
+            current.onInterimResponse(head);
         } else {
             // A distrusted endpoint has sent stray bytes after an earlier response. For such an endpoint, keepAlive
             // only turns on the check for stray bytes; the connection is not reused.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
-            current.responseHead(head, body);
+            current.onResponseHead(head, body);
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
                     // Many applications wrongly answer HEAD with a body, which corrupts the next response on the
@@ -423,7 +423,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private void takeBody(ChannelHandlerContext ctx, Exchange current, ByteBuf in) throws MalformedBodyException {
         ByteBuf part = body.take(in, ctx.alloc());
         if (part != null) {
-            current.responseBody(part, body.done() && body.trailers().length == 0);
+            current.onResponseBody(part, body.done() && body.trailers().length == 0);
         }
         if (body.done() && exchange == current) {
             responseEnded(current, in.isReadable());
@@ -467,7 +467,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         // Keep a TLS connection from being reused during responseEnd(). Stray bytes from the endpoint may still be
         // waiting for decryption, and the next request could mistake them for its response.
         decrypting = encrypts;
-        current.responseEnd(this, keepAlive && !lost, body.trailers());
+        current.onResponseEnd(this, keepAlive && !lost, body.trailers());
         decrypting = false;
         if (awaitsPool) {
             awaitsPool = false;
@@ -478,7 +478,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     private void refuse(Exchange current, String fault, String excerpt) {
         exchange = null;
         close();
-        current.badResponse(fault, excerpt);
+        current.failBadResponse(fault, excerpt);
     }
 
     @Override
@@ -494,7 +494,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange current = exchange;
         if (current != null && ctx.channel().isWritable()) {
-            current.endpointWritable();
+            current.onEndpointWritable();
         }
     }
 
@@ -511,9 +511,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         if (state == State.BODY && body.awaitsEnd() && !lost) {
             ByteBuf rest = body.end(TrailerFields.NONE, ctx.alloc());
             if (rest != null) {
-                current.responseBody(rest, true);
+                current.onResponseBody(rest, true);
             }
-            current.responseEnd(this, false, TrailerFields.NONE);
+            current.onResponseEnd(this, false, TrailerFields.NONE);
         } else {
             current.endpointLost(this);
         }
@@ -550,7 +550,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             lost = true;
             return;
         }
-        h1.exchanges.unexpectedFailure(cause);
+        h1.exchanges.reportUnexpectedFailure(cause);
         lost = true;
         ctx.close();
     }

@@ -143,8 +143,8 @@ public final class H1Resources implements Exchange.Connector {
     }
 
     /** Counts and logs an unexpected failure. */
-    public void unexpectedFailure(Throwable cause) {
-        exchanges.unexpectedFailure(cause);
+    public void reportUnexpectedFailure(Throwable cause) {
+        exchanges.reportUnexpectedFailure(cause);
     }
 
     /** Renders the reply for a request that could not be parsed. The caller must close the connection. */

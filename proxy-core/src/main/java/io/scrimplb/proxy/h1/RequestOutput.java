@@ -81,7 +81,7 @@ final class RequestOutput {
      *
      * @param part the data, which this method releases
      */
-    void body(ByteBuf part, boolean last) {
+    void writeBody(ByteBuf part, boolean last) {
         Channel open = channel;
         if (!framesBody || open == null) {
             write(part);
@@ -92,11 +92,11 @@ final class RequestOutput {
         }
         part.release();
         if (last) {
-            bodyEnd(TrailerFields.NONE);
+            endBody(TrailerFields.NONE);
         }
     }
 
-    void bodyEnd(byte[] trailers) {
+    void endBody(byte[] trailers) {
         Channel open = channel;
         if (framesBody && open != null) {
             write(ChunkedBody.lastChunk(trailers, open.alloc()));

@@ -53,7 +53,7 @@ final class ResponseWriter {
         if (lines.contentLength != HeaderLines.NO_LENGTH && head.status != 204) {
             out.put(CONTENT_LENGTH);
             out.putNumber(lines.contentLength);
-            out.crlf();
+            out.putCrlf();
         }
         if (chunked) {
             out.put(CHUNKED);
@@ -63,7 +63,7 @@ final class ResponseWriter {
             case KEEP_EXPLICIT -> out.put(KEEP_ALIVE);
             case KEEP -> {}
         }
-        out.crlf();
+        out.putCrlf();
         return out;
     }
 
@@ -73,7 +73,7 @@ final class ResponseWriter {
         if (head.status == 101) {
             upgrade(head);
         }
-        out.crlf();
+        out.putCrlf();
         return out;
     }
 
@@ -81,7 +81,7 @@ final class ResponseWriter {
         if (head.upgradeLine >= 0) {
             out.put(UPGRADE);
             out.put(head.bytes, head.lines.valueStart[head.upgradeLine], head.lines.valueEnd[head.upgradeLine]);
-            out.crlf();
+            out.putCrlf();
         }
     }
 
@@ -93,7 +93,7 @@ final class ResponseWriter {
             // A space must follow the status code even if there is no reason phrase (RFC 9112, 4).
             out.put(SPACE);
         }
-        out.crlf();
+        out.putCrlf();
         HeaderLines lines = head.lines;
         int runStart = -1;
         int runEnd = -1;

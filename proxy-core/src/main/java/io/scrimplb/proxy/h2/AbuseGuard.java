@@ -63,20 +63,20 @@ final class AbuseGuard {
      *
      * @param size the payload size in bytes
      */
-    void frame(int size, byte type, int flags, long nowNanos) throws Http2Exception {
+    void countFrame(int size, byte type, int flags, long nowNanos) throws Http2Exception {
         switch (type) {
             case Http2FrameTypes.DATA -> {
                 // A frame with nothing but padding counts as empty.
                 boolean empty = size == 0 || (flags & Http2Flags.PADDED) != 0 && size <= 256;
                 if (empty && (flags & Http2Flags.END_STREAM) == 0) {
-                    useless(1, nowNanos);
+                    countUseless(1, nowNanos);
                 }
             }
             case Http2FrameTypes.HEADERS, Http2FrameTypes.RST_STREAM -> {
                 // Do not count these frames. HEADERS frames do useful work, and stream resets have a separate budget.
             }
-            case Http2FrameTypes.SETTINGS -> useless(SETTINGS_COST, nowNanos);
-            default -> useless(1, nowNanos);
+            case Http2FrameTypes.SETTINGS -> countUseless(SETTINGS_COST, nowNanos);
+            default -> countUseless(1, nowNanos);
         }
     }
 
@@ -91,7 +91,7 @@ final class AbuseGuard {
     }
 
     /** Counts useless frames. */
-    void useless(int count, long nowNanos) throws Http2Exception {
+    void countUseless(int count, long nowNanos) throws Http2Exception {
         frames = Math.min(
                 USELESS_FRAMES,
                 frames + (nowNanos - framesFilledNanos) * (double) USELESS_FRAMES_PER_SECOND / SECOND_NANOS);

@@ -41,7 +41,7 @@ public final class Cancellations {
      * @param ageNanos the time since the request started; negative if it was still waiting
      * @param cancelled true if only the stream has ended, false if it was dropped with its connection
      */
-    void unanswered(ClientPeer peer, ListenerHandle listener, long ageNanos, boolean cancelled) {
+    void countUnanswered(ClientPeer peer, ListenerHandle listener, long ageNanos, boolean cancelled) {
         if (ageNanos >= (cancelled ? AbandonedStreams.RUNNING_NANOS : PATIENCE_NANOS)
                 || resources.exchanges().context().snapshot().trusted(listener).contains(peer.inet())) {
             return;

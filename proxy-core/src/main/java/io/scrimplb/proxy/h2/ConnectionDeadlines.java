@@ -42,7 +42,7 @@ final class ConnectionDeadlines {
     }
 
     /** Restarts the idle timeout when a stream ends. */
-    void idleSince(long nowNanos) {
+    void restartIdleTimeout(long nowNanos) {
         idleNanos = nowNanos;
     }
 
@@ -81,6 +81,6 @@ final class ConnectionDeadlines {
         if (channel.isWritable()) {
             unsent.restart(nowNanos);
         }
-        return unsent.still(LingeringClose.pendingMark(channel), nowNanos);
+        return unsent.measureStall(LingeringClose.pendingMark(channel), nowNanos);
     }
 }

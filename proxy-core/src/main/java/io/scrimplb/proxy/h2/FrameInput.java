@@ -20,7 +20,7 @@ final class FrameInput {
          *
          * @param size of the payload in bytes
          */
-        void frame(int size, byte type, int flags, int streamId) throws Http2Exception;
+        void onFrame(int size, byte type, int flags, int streamId) throws Http2Exception;
 
         /** Decodes a frame. */
         void decode(ByteBuf whole) throws Http2Exception;
@@ -124,7 +124,7 @@ final class FrameInput {
     }
 
     private static void dispatch(ByteBuf in, int at, Frames to) throws Http2Exception {
-        to.frame(
+        to.onFrame(
                 in.getUnsignedMedium(at),
                 in.getByte(at + TYPE_OFFSET),
                 in.getUnsignedByte(at + 4),

@@ -16,7 +16,7 @@ final class FrameOutput {
          * Called for the first frame written since the last {@link #flush}. The watcher must flush before the event
          * loop iteration ends.
          */
-        void dirty();
+        void markDirty();
 
         void dataWritten(int streamId, int bytes);
 
@@ -55,7 +55,7 @@ final class FrameOutput {
         if (present == null) {
             present = sending.borrowBatch(channel, Math.max(FIRST_BYTES, count));
             frames = present;
-            watcher.dirty();
+            watcher.markDirty();
         }
         return present;
     }

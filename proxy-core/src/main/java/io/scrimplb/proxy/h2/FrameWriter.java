@@ -63,7 +63,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
             boolean endStream,
             ChannelPromise promise) {
         try {
-            Http2Frames.headers(buffer(), encoder, streamId, headers, endStream);
+            Http2Frames.writeHeaders(buffer(), encoder, streamId, headers, endStream);
         } catch (Http2Exception e) {
             return promise.setFailure(e);
         }
@@ -93,13 +93,13 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
 
     @Override
     public ChannelFuture writeSettings(ChannelHandlerContext ctx, Http2Settings settings, ChannelPromise promise) {
-        Http2Frames.settings(buffer(), settings);
+        Http2Frames.writeSettings(buffer(), settings);
         return promise.setSuccess();
     }
 
     @Override
     public ChannelFuture writeSettingsAck(ChannelHandlerContext ctx, ChannelPromise promise) {
-        Http2Frames.settingsAck(buffer());
+        Http2Frames.writeSettingsAck(buffer());
         return promise.setSuccess();
     }
 
@@ -123,7 +123,7 @@ final class FrameWriter implements Http2FrameWriter, Http2FrameWriter.Configurat
     @Override
     public ChannelFuture writeWindowUpdate(
             ChannelHandlerContext ctx, int streamId, int windowSizeIncrement, ChannelPromise promise) {
-        Http2Frames.windowUpdate(buffer(), streamId, windowSizeIncrement);
+        Http2Frames.writeWindowUpdate(buffer(), streamId, windowSizeIncrement);
         return promise.setSuccess();
     }
 

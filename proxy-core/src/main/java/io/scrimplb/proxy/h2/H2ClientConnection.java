@@ -192,7 +192,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     /** Returns whether the preface is complete, so that frames follow. */
     private boolean readPreface(ByteBuf in) {
         if (!preface.read(in)) {
-            connectionError(
+            onConnectionError(
                     Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "invalid connection preface"), true);
         }
         return preface.isComplete() && isOpen();
@@ -248,18 +248,18 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     // ---- Incoming frames
 
     @Override
-    void headers(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception {
+    void onHeaders(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception {
         Http2Stream stream = codec().connection().stream(streamId);
         H2ClientStream known = streams().of(stream);
         if (known != null) {
             h2().loop().memory().charge(fields.length);
-            known.trailers(fields);
+            known.onTrailers(fields);
         } else if (cancellations.isFlood(peer())) {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many streams were abandoned");
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
             // The client has opened too many streams, perhaps before receiving our SETTINGS. Refuse this stream
             // ourselves, because Netty might close the whole connection.
-            codec().guard().useless(1, h2().loop().now());
+            codec().guard().countUseless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
                 && h2().loop().memory().isThrottled(client)) {
@@ -290,7 +290,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     @Override
-    void settings() {
+    void onSettings() {
         settingsReceived = true;
     }
 
@@ -310,7 +310,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     void streamClosed() {
-        deadlines.idleSince(h2().loop().now());
+        deadlines.restartIdleTimeout(h2().loop().now());
     }
 
     // ---- Methods for streams
@@ -405,11 +405,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
     }
 
     @Override
-    public void connectionError(Http2Exception fault, boolean expected) {
+    public void onConnectionError(Http2Exception fault, boolean expected) {
         if (expected) {
             log.debug("closing the connection of {}: {}", peer().inet(), fault.getMessage());
         } else {
-            h2().exchanges().unexpectedFailure(fault);
+            h2().exchanges().reportUnexpectedFailure(fault);
         }
         end(fault.error(), true);
     }
@@ -430,7 +430,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         }
         context().pipeline().remove(this);
         LongPredicate mayPause = pause != null && code == Http2Error.NO_ERROR ? pause::permits : null;
-        LingeringClose.of(h2().loop(), channel, linger, snapshot().deadlines().clientIdle(), mayPause);
+        LingeringClose.start(
+                h2().loop(), channel, linger, snapshot().deadlines().clientIdle(), mayPause);
     }
 
     @Override
@@ -461,7 +462,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
 
     @Override
     public void endForwarded(Predicate<InetAddress> banned) {
-        streams().each(stream -> stream.endForwarded(banned));
+        streams().forEach(stream -> stream.endForwarded(banned));
     }
 
     @Override
@@ -490,7 +491,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
             return;
         }
         h2().loop().removeFromSweep(this);
-        streams().each(H2ClientStream::evict);
+        streams().forEach(H2ClientStream::evict);
         codec().output().flush();
         LingeringClose.reset(context().channel());
         codec().close();
@@ -554,7 +555,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream>
         // Reconsider whether to read, because other connections may have freed memory.
         updateReading(context().channel());
         Snapshot.Deadlines allowed = snapshot().deadlines();
-        streams().each(stream -> stream.sweep(nowNanos));
+        streams().forEach(stream -> stream.sweep(nowNanos));
         if (!isOpen()) {
             return;
         }

@@ -47,7 +47,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     /** Validates the request head and starts an exchange for it. */
     void request(FieldSection fields, boolean endsStream) throws Http2Exception {
 
-        input.head(fields.length, endsStream);
+        input.recordHead(fields.length, endsStream);
         grpc = !endsStream && Grpc.isCall(fields);
         if (fields.overflown()) {
             refuse(LocalReply.HEAD_TOO_LARGE);
@@ -78,11 +78,11 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     /** Handles the trailers, which end the request. */
-    void trailers(FieldSection fields) throws Http2Exception {
+    void onTrailers(FieldSection fields) throws Http2Exception {
         if (unwanted.begun()) {
             return;
         }
-        String fault = input.trailers(fields, false);
+        String fault = input.storeTrailers(fields, false);
         if (fault != null) {
             throw malformed(fault);
         }
@@ -112,7 +112,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         }
         UpgradedStream through = upgrade;
         if (through != null) {
-            return padding + through.fromClient(data, endsStream);
+            return padding + through.forwardToEndpoint(data, endsStream);
         }
         Exchange current = exchange;
         if (current == null) {
@@ -163,8 +163,8 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     // ---- the response
 
     @Override
-    public void interim(ResponseHead head) {
-        output.fields(resources.responseEncoder().head(head, null), false);
+    public void sendInterim(ResponseHead head) {
+        output.writeFields(resources.responseEncoder().head(head, null), false);
     }
 
     /**
@@ -181,13 +181,13 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
         successful = head.status < 300;
         unknownResponseLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
         beforeResponsePart(last);
-        output.fields(resources.responseEncoder().head(head, edits), last);
+        output.writeFields(resources.responseEncoder().head(head, edits), last);
     }
 
     @Override
-    public void responseBody(ByteBuf part, boolean last) {
+    public void sendBody(ByteBuf part, boolean last) {
         beforeResponsePart(last);
-        output.data(part, last);
+        output.writeData(part, last);
     }
 
     /**
@@ -201,15 +201,15 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
     }
 
     @Override
-    public void responseEnd(byte[] trailers) {
+    public void endResponse(byte[] trailers) {
         if (output.closed()) {
             return;
         }
         if (trailers.length == 0) {
-            responseBody(Unpooled.EMPTY_BUFFER, true);
+            sendBody(Unpooled.EMPTY_BUFFER, true);
         } else {
             responseTrailerBytes = trailers.length;
-            output.fields(resources.responseEncoder().trailer(trailers), true);
+            output.writeFields(resources.responseEncoder().trailer(trailers), true);
         }
     }
 
@@ -240,9 +240,9 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
             return;
         }
         if (current != null) {
-            current.clientWritable();
+            current.onClientWritable();
         } else if (through != null) {
-            through.clientWritable();
+            through.onClientWritable();
         }
     }
 
@@ -328,7 +328,7 @@ final class H2ClientStream extends MultiplexedStream implements H2Stream {
             return;
         }
         connection.answered();
-        output.fields(resources.responseEncoder().upgrade(head), false);
+        output.writeFields(resources.responseEncoder().upgrade(head), false);
         UpgradedStream through = new UpgradedStream(this, joined, endpoint.detach(), resources.loop(), idleNanos);
         upgrade = through;
         through.start(afterHead);

@@ -39,7 +39,7 @@ final class H2Codec implements FrameInput.Frames {
          *
          * @param expected false if the error indicates a bug in the proxy
          */
-        void connectionError(Http2Exception fault, boolean expected);
+        void onConnectionError(Http2Exception fault, boolean expected);
 
         /** Called when the local side of a stream has ended while the peer's side is still open. */
         void localEnded(Http2Stream stream);
@@ -195,11 +195,11 @@ final class H2Codec implements FrameInput.Frames {
     }
 
     @Override
-    public void frame(int size, byte type, int flags, int streamId) throws Http2Exception {
+    public void onFrame(int size, byte type, int flags, int streamId) throws Http2Exception {
         if (!closed) {
-            guard.frame(size, type, flags, clock.getAsLong());
+            guard.countFrame(size, type, flags, clock.getAsLong());
             if (type == Http2FrameTypes.HEADERS && connection.isServer()) {
-                streams.mayBegin(streamId);
+                streams.checkHeadersAllowed(streamId);
             }
             boolean block = type == Http2FrameTypes.HEADERS || type == Http2FrameTypes.CONTINUATION;
             inBlock = block && (flags & Http2Flags.END_HEADERS) == 0;

@@ -78,13 +78,13 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     // ---- Incoming frames
 
     /** Handles the head or trailers of a message. */
-    abstract void headers(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception;
+    abstract void onHeaders(int streamId, FieldSection fields, boolean endsStream) throws Http2Exception;
 
     /** Handles RST_STREAM. {@code stream} is null if the stream is no longer known. */
     abstract void resetByPeer(@Nullable S stream, long errorCode) throws Http2Exception;
 
     /** Handles a SETTINGS frame, which is the first frame that every peer sends. */
-    abstract void settings();
+    abstract void onSettings();
 
     /**
      * Checks the memory budget before each header block is decoded. Checking once per read is not enough, because one
@@ -134,14 +134,14 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
                 int padding,
                 boolean endOfStream)
                 throws Http2Exception {
-            headers(streamId, (FieldSection) headers, endOfStream);
+            onHeaders(streamId, (FieldSection) headers, endOfStream);
         }
 
         @Override
         public void onHeadersRead(
                 ChannelHandlerContext context, int streamId, Http2Headers headers, int padding, boolean endOfStream)
                 throws Http2Exception {
-            headers(streamId, (FieldSection) headers, endOfStream);
+            onHeaders(streamId, (FieldSection) headers, endOfStream);
         }
 
         @Override
@@ -159,7 +159,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
 
         @Override
         public void onSettingsRead(ChannelHandlerContext context, Http2Settings settings) {
-            settings();
+            onSettings();
         }
 
         @Override
@@ -193,7 +193,7 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
         if (isOpen()) {
             chargeCodec();
             // The peer may have enlarged its flow-control windows, so try to send queued data.
-            dirty();
+            markDirty();
         }
     }
 
@@ -201,14 +201,14 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
     public void channelWritabilityChanged(ChannelHandlerContext context) {
         h2.loop().tick();
         if (isOpen() && context.channel().isWritable()) {
-            dirty();
+            markDirty();
         }
     }
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
-            h2.exchanges().unexpectedFailure(cause);
+            h2.exchanges().reportUnexpectedFailure(cause);
         }
         context.close();
     }
@@ -222,10 +222,10 @@ abstract class H2Connection<S extends H2Stream> extends SweepableHandler impleme
 
     /** Schedules a flush for the end of this turn of the event loop. */
     @Override
-    public void dirty() {
+    public void markDirty() {
         if (!dirty) {
             dirty = true;
-            h2.dirty(this);
+            h2.scheduleFlush(this);
         }
     }
 

@@ -281,10 +281,10 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     // ---- Incoming frames
 
     @Override
-    void headers(int streamId, FieldSection fields, boolean endsStream) {
+    void onHeaders(int streamId, FieldSection fields, boolean endsStream) {
         H2EndpointStream stream = streams().of(streamId);
         if (stream != null) {
-            stream.fields(fields, endsStream);
+            stream.onFields(fields, endsStream);
         }
     }
 
@@ -296,7 +296,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     }
 
     @Override
-    void settings() {
+    void onSettings() {
         if (!settingsReceived) {
             settingsReceived = true;
             waiting.beginAll(this);
@@ -378,7 +378,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     public void localEnded(Http2Stream stream) {}
 
     @Override
-    public void connectionError(Http2Exception fault, boolean expected) {
+    public void onConnectionError(Http2Exception fault, boolean expected) {
         if (expected) {
             log.debug(
                     "closing the connection to {}: {}{}",
@@ -386,7 +386,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
                     settingsReceived ? "" : "it does not speak HTTP/2, ",
                     fault.getMessage());
         } else {
-            h2().exchanges().unexpectedFailure(fault);
+            h2().exchanges().reportUnexpectedFailure(fault);
         }
         end(fault.error());
     }
@@ -422,7 +422,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
             // is covered by its own timeout.
             connectFailed(new ConnectTimeoutException("no HTTP/2 SETTINGS from " + endpoint + " in time"));
         }
-        streams().each(H2EndpointStream::sweepWindow);
+        streams().forEach(H2EndpointStream::sweepWindow);
         H2Codec codec = codec();
         if (codec.connection().numActiveStreams() == 0) {
             boolean unwanted =

@@ -68,33 +68,33 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         int head = request.headLength();
         boolean last = request.done() && request.trailers().length == 0;
         if (first.length() > head) {
-            body(Unpooled.wrappedBuffer(first.array(), head, first.length() - head), last);
+            sendBody(Unpooled.wrappedBuffer(first.array(), head, first.length() - head), last);
         }
         if (request.done() && request.trailers().length > 0) {
-            bodyEnd(request.trailers());
+            endBody(request.trailers());
         }
     }
 
     @Override
-    public void body(ByteBuf part, boolean last) {
+    public void sendBody(ByteBuf part, boolean last) {
         StreamOutput to = output;
         if (to == null) {
             part.release();
             return;
         }
-        to.data(part, last);
+        to.writeData(part, last);
     }
 
     @Override
-    public void bodyEnd(byte[] lines) {
+    public void endBody(byte[] lines) {
         StreamOutput to = output;
         if (to == null) {
             return;
         }
         if (lines.length == 0) {
-            to.data(Unpooled.EMPTY_BUFFER, true);
+            to.writeData(Unpooled.EMPTY_BUFFER, true);
         } else {
-            to.fields(connection.h2().responseEncoder().trailer(lines), true);
+            to.writeFields(connection.h2().responseEncoder().trailer(lines), true);
         }
     }
 
@@ -148,14 +148,14 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         StreamOutput to = output;
         Exchange current = exchange;
         if (to != null && to.unblocked() && current != null) {
-            current.endpointWritable();
+            current.onEndpointWritable();
         }
     }
 
     // ---- the response
 
     /** Handles an interim response head, the final response head or the trailers. */
-    void fields(FieldSection fields, boolean endsStream) {
+    void onFields(FieldSection fields, boolean endsStream) {
         frameArrived();
         Exchange current = exchange;
         StreamInput in = input;
@@ -164,7 +164,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         callFailed = endsStream && Grpc.isServerError(fields);
         if (response == Response.BODY) {
-            trailer(current, in, fields, endsStream);
+            onTrailers(current, in, fields, endsStream);
             return;
         }
         ResponseHead head = connection.h2().exchanges().responseHead();
@@ -175,14 +175,14 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         connection.streams().touch(this);
         if (head.status < 200) {
-            current.interimResponse(head);
+            current.onInterimResponse(head);
             return;
         }
         response = Response.BODY;
         grpc = Grpc.isCall(fields);
-        in.head(fields.length, endsStream);
+        in.recordHead(fields.length, endsStream);
         in.expect(head.lines.contentLength);
-        current.responseHead(head, body);
+        current.onResponseHead(head, body);
         if (body.done()) {
             // The response to a HEAD request announces a length but has no body.
             in.expect(0);
@@ -198,8 +198,8 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
     }
 
-    private void trailer(Exchange current, StreamInput in, FieldSection fields, boolean endsStream) {
-        String fault = endsStream ? in.trailers(fields, grpc) : "a second response header";
+    private void onTrailers(Exchange current, StreamInput in, FieldSection fields, boolean endsStream) {
+        String fault = endsStream ? in.storeTrailers(fields, grpc) : "a second response header";
         if (fault != null) {
             refuse(current, fault);
             return;
@@ -278,7 +278,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             ByteBuf part = body.take(data, connection.context().alloc());
             boolean last = in.hasEnded() && in.isEmpty() && in.trailers().length == 0 && !body.endsInChunk();
             if (part != null) {
-                current.responseBody(part, last);
+                current.onResponseBody(part, last);
             }
         } catch (MalformedBodyException e) {
             // Cannot happen: only a chunked body can be malformed, and HTTP/2 has no chunked encoding.
@@ -299,12 +299,12 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
             ByteBuf chunk = body.end(rest, connection.context().alloc());
             if (chunk != null) {
                 rest = TrailerFields.NONE;
-                current.responseBody(chunk, true);
+                current.onResponseBody(chunk, true);
             }
         }
         if (exchange == current) {
             exchange = null;
-            current.responseEnd(this, true, rest);
+            current.onResponseEnd(this, true, rest);
         }
     }
 
@@ -319,7 +319,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     private void refuse(Exchange current, String fault) {
         exchange = null;
         reset(Http2Error.PROTOCOL_ERROR);
-        current.badResponse(fault, "");
+        current.failBadResponse(fault, "");
     }
 
     // ---- Closing

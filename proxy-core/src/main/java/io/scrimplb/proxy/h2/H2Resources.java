@@ -98,7 +98,7 @@ public final class H2Resources {
      * Schedules a flush of the connection for the end of this event loop iteration, so that its frames are sent
      * together.
      */
-    void dirty(H2Connection<?> connection) {
+    void scheduleFlush(H2Connection<?> connection) {
         if (dirty.isEmpty()) {
             loop.executor().execute(this::flush);
         }
@@ -115,7 +115,7 @@ public final class H2Resources {
                     connection.flushTurn();
                 } catch (RuntimeException | Error e) {
                     // A failure of one connection must not stop the others.
-                    exchanges.unexpectedFailure(e);
+                    exchanges.reportUnexpectedFailure(e);
                     connection.abort();
                 }
             }

@@ -64,7 +64,7 @@ final class H2Streams<S extends H2Stream> {
     void resume() {
         if (anyBlocked) {
             anyBlocked = false;
-            each(H2Stream::resume);
+            forEach(H2Stream::resume);
         }
     }
 
@@ -79,12 +79,12 @@ final class H2Streams<S extends H2Stream> {
     /** The sum of a value over all open streams. */
     long sum(ToLongFunction<? super S> value) {
         long[] sum = {0};
-        each(stream -> sum[0] += value.applyAsLong(stream));
+        forEach(stream -> sum[0] += value.applyAsLong(stream));
         return sum[0];
     }
 
     /** Calls {@code action} for every open stream. Streams may open and close meanwhile. */
-    void each(Consumer<? super S> action) {
+    void forEach(Consumer<? super S> action) {
         try {
             connection.forEachActiveStream(active -> {
                 S stream = of(active);

@@ -53,12 +53,12 @@ final class HpackWriter implements ResponseFields.Sink {
     }
 
     @Override
-    public void contentLength(long size) {
-        field(StaticNames.CONTENT_LENGTH, size);
+    public void writeContentLength(long size) {
+        writeField(StaticNames.CONTENT_LENGTH, size);
     }
 
     @Override
-    public void status(int code) {
+    public void writeStatus(int code) {
         int index = switch (code) {
             case 200 -> 8;
             case 204 -> 9;
@@ -82,18 +82,18 @@ final class HpackWriter implements ResponseFields.Sink {
     }
 
     @Override
-    public void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
+    public void writeField(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
         // Reserve room for the name, the value and their prefixes. Each encoded length takes at most five bytes.
         reserve(nameEnd - nameStart + valueEnd - valueStart + 12);
         int index = StaticNames.index(from, nameStart, nameEnd);
-        integer(FOUR_BITS, index);
+        writeInteger(FOUR_BITS, index);
         if (index == 0) {
-            integer(SEVEN_BITS, nameEnd - nameStart);
+            writeInteger(SEVEN_BITS, nameEnd - nameStart);
             for (int i = nameStart; i < nameEnd; i++) {
                 bytes[length++] = Ascii.lower(from[i]);
             }
         }
-        integer(SEVEN_BITS, valueEnd - valueStart);
+        writeInteger(SEVEN_BITS, valueEnd - valueStart);
         System.arraycopy(from, valueStart, bytes, length, valueEnd - valueStart);
         length += valueEnd - valueStart;
     }
@@ -105,15 +105,15 @@ final class HpackWriter implements ResponseFields.Sink {
      * @param colon the offset of the colon after the header name
      * @return the offset of the next line
      */
-    int line(byte[] b, int at, int colon) {
-        return line(b, at, colon, this);
+    int writeLine(byte[] b, int at, int colon) {
+        return writeLine(b, at, colon, this);
     }
 
     /** Parses one header line and passes its name and value to {@code out}. Returns the offset of the next line. */
-    static int line(byte[] b, int at, int colon, ResponseFields.Sink out) {
+    static int writeLine(byte[] b, int at, int colon, ResponseFields.Sink out) {
         int lineEnd = until(b, colon, '\r');
         int from = valueStart(b, colon);
-        out.field(b, at, colon, from, valueEnd(b, from, lineEnd));
+        out.writeField(b, at, colon, from, valueEnd(b, from, lineEnd));
         return lineEnd + 2;
     }
 
@@ -121,9 +121,9 @@ final class HpackWriter implements ResponseFields.Sink {
      * Encodes a field that takes its name from the static table and its value from an HTTP/1.1 header line. For
      * example, this turns a Host line into {@code :authority}.
      */
-    void line(int staticName, byte[] b, int colon) {
+    void writeLine(int staticName, byte[] b, int colon) {
         int from = valueStart(b, colon);
-        field(staticName, b, from, valueEnd(b, from, until(b, colon, '\r')));
+        writeField(staticName, b, from, valueEnd(b, from, until(b, colon, '\r')));
     }
 
     private static int valueStart(byte[] b, int colon) {
@@ -152,27 +152,27 @@ final class HpackWriter implements ResponseFields.Sink {
     }
 
     /** Writes a field whose name and value are in the static table. */
-    void indexed(int staticField) {
+    void writeIndexed(int staticField) {
         reserve(1);
         bytes[length++] = (byte) (INDEXED | staticField);
     }
 
     /** Writes a field whose name is in the static table. */
-    void field(int staticName, byte[] from, int valueStart, int valueEnd) {
+    void writeField(int staticName, byte[] from, int valueStart, int valueEnd) {
         int size = valueEnd - valueStart;
         reserve(size + 12);
-        integer(FOUR_BITS, staticName);
-        integer(SEVEN_BITS, size);
+        writeInteger(FOUR_BITS, staticName);
+        writeInteger(SEVEN_BITS, size);
         System.arraycopy(from, valueStart, bytes, length, size);
         length += size;
     }
 
     /** Writes a field with a non-negative numeric value. */
-    void field(int staticName, long value) {
+    void writeField(int staticName, long value) {
         byte[] digits = Long.toString(value).getBytes(US_ASCII);
         reserve(digits.length + 12);
-        integer(FOUR_BITS, staticName);
-        integer(SEVEN_BITS, digits.length);
+        writeInteger(FOUR_BITS, staticName);
+        writeInteger(SEVEN_BITS, digits.length);
         System.arraycopy(digits, 0, bytes, length, digits.length);
         length += digits.length;
     }
@@ -181,7 +181,7 @@ final class HpackWriter implements ResponseFields.Sink {
      * Writes an HPACK integer (RFC 7541, 5.1). In the first byte, the bits outside {@code mask} are flags. All flags
      * are written as 0, which turns off indexing and Huffman coding.
      */
-    private void integer(int mask, int value) {
+    private void writeInteger(int mask, int value) {
         if (value < mask) {
             bytes[length++] = (byte) value;
             return;

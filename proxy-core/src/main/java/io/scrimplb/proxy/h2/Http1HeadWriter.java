@@ -50,14 +50,14 @@ final class Http1HeadWriter {
         if (authority != ABSENT) {
             out.put(HOST);
             putValue(in, authority);
-            out.crlf();
+            out.putCrlf();
         }
         for (int i = 0; i < in.count; i++) {
             if (passes(in, i, authority != ABSENT, key != null)) {
                 out.put(in.bytes, in.nameStart[i], in.valueStart[i]);
                 out.put(COLON);
                 putValue(in, i);
-                out.crlf();
+                out.putCrlf();
             }
         }
         if (cookies) {
@@ -66,9 +66,9 @@ final class Http1HeadWriter {
         if (key != null) {
             out.put(WEBSOCKET);
             out.put(key);
-            out.crlf();
+            out.putCrlf();
         }
-        out.crlf();
+        out.putCrlf();
     }
 
     private static boolean passes(FieldSection in, int field, boolean hostWritten, boolean webSocket) {
@@ -97,7 +97,7 @@ final class Http1HeadWriter {
                 putValue(in, i);
             }
         }
-        out.crlf();
+        out.putCrlf();
     }
 
     private void putValue(FieldSection in, int field) {

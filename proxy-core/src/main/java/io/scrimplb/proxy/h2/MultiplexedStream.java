@@ -153,9 +153,9 @@ public abstract class MultiplexedStream implements ClientStream {
     }
 
     @Override
-    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
+    public void sendHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
         connection.answered();
-        body.contentOf(head, facts.isHead);
+        body.expectContentOf(head, facts.isHead);
         body.editTrailers(facts.responseEdits());
         writeHead(head, facts.responseEdits(), body.done());
     }
@@ -168,18 +168,18 @@ public abstract class MultiplexedStream implements ClientStream {
     /** Sends a complete reply that was rendered in HTTP/1.1 form. */
     private void send(byte[] reply) {
         ResponseFields fields = resources.responseFields();
-        ResponseHead head = fields.local(reply);
+        ResponseHead head = fields.parseLocal(reply);
         int bodyStart = fields.localEnd();
         writeHead(head, null, bodyStart == reply.length);
-        responseBody(Unpooled.wrappedBuffer(reply, bodyStart, reply.length - bodyStart), true);
-        responseEnd(TrailerFields.NONE);
+        sendBody(Unpooled.wrappedBuffer(reply, bodyStart, reply.length - bodyStart), true);
+        endResponse(TrailerFields.NONE);
     }
 
     // ---- The end
 
     /** @param cancelled true if only the stream has ended, false if it was dropped with its connection */
     protected final void endedUnanswered(boolean cancelled) {
-        connection.cancellations().unanswered(peer(), listener(), now() - startNanos, cancelled);
+        connection.cancellations().countUnanswered(peer(), listener(), now() - startNanos, cancelled);
     }
 
     @Override
@@ -197,7 +197,7 @@ public abstract class MultiplexedStream implements ClientStream {
             rate.restart();
         }
         Snapshot.Deadlines deadlines = snapshot().deadlines();
-        long pausedNanos = finish.still(pendingMark(), nowNanos);
+        long pausedNanos = finish.measureStall(pendingMark(), nowNanos);
         return (pausedNanos > deadlines.clientIdle() && !mayStayPaused(pausedNanos))
                 || (deadlines.minBytesPerSecond() > 0
                         && rate.isTooSlow(
@@ -207,7 +207,7 @@ public abstract class MultiplexedStream implements ClientStream {
     @Override
     public void cut(boolean clientStalls) {
         if (grpc && !clientStalls) {
-            responseEnd(Grpc.lostTrailers());
+            endResponse(Grpc.lostTrailers());
             exchangeEnded(false);
         } else {
             reset(clientStalls ? Http2Error.CANCEL : Http2Error.INTERNAL_ERROR);

@@ -29,28 +29,28 @@ final class RequestEncoder {
         byte[] b = request.first().array();
         out.begin();
         int methodEnd = until(b, 0, ' ');
-        method(b, methodEnd);
-        out.indexed(secure ? SCHEME_HTTPS : SCHEME_HTTP);
+        writeMethod(b, methodEnd);
+        out.writeIndexed(secure ? SCHEME_HTTPS : SCHEME_HTTP);
         int target = methodEnd + 1;
         int targetEnd = until(b, target, ' ');
         if (targetEnd - target == 1 && b[target] == '/') {
-            out.indexed(PATH_SLASH);
+            out.writeIndexed(PATH_SLASH);
         } else {
-            out.field(PATH_SLASH, b, target, targetEnd);
+            out.writeField(PATH_SLASH, b, target, targetEnd);
         }
         int lines = until(b, targetEnd, '\n') + 1;
-        authority(b, lines);
-        fields(b, lines);
+        writeAuthority(b, lines);
+        writeFields(b, lines);
         return new EncodedFields(out.bytes(), out.length(), false);
     }
 
-    private void method(byte[] b, int end) {
+    private void writeMethod(byte[] b, int end) {
         if (is(b, end, "GET")) {
-            out.indexed(METHOD_GET);
+            out.writeIndexed(METHOD_GET);
         } else if (is(b, end, "POST")) {
-            out.indexed(METHOD_POST);
+            out.writeIndexed(METHOD_POST);
         } else {
-            out.field(METHOD_GET, b, 0, end);
+            out.writeField(METHOD_GET, b, 0, end);
         }
     }
 
@@ -58,17 +58,17 @@ final class RequestEncoder {
      * Finds the Host header and writes it as {@code :authority}. This needs a separate pass, because pseudo-headers
      * must precede all other fields.
      */
-    private void authority(byte[] b, int lines) {
+    private void writeAuthority(byte[] b, int lines) {
         for (int at = lines; b[at] != '\r'; at = until(b, at, '\n') + 1) {
             int colon = until(b, at, ':');
             if (HeaderField.kind(b, at, colon - at) == HeaderField.HOST) {
-                out.line(AUTHORITY, b, colon);
+                out.writeLine(AUTHORITY, b, colon);
                 return;
             }
         }
     }
 
-    private void fields(byte[] b, int lines) {
+    private void writeFields(byte[] b, int lines) {
         int at = lines;
         while (b[at] != '\r') {
             int colon = until(b, at, ':');
@@ -82,7 +82,7 @@ final class RequestEncoder {
                         HeaderField.HOP_BY_HOP -> false;
                 default -> true;
             };
-            at = passes ? out.line(b, at, colon) : until(b, colon, '\n') + 1;
+            at = passes ? out.writeLine(b, at, colon) : until(b, colon, '\n') + 1;
         }
     }
 

@@ -54,7 +54,7 @@ public final class RequestTranslator {
         refusal = null;
         String fault = fields(in);
         if (fault == null) {
-            fault = pseudoHeaders(in, secure, endsStream);
+            fault = translatePseudoHeaders(in, secure, endsStream);
         }
         if (fault == null && refusal == null) {
             form.write(in, pseudo, cookies, webSocketKey);
@@ -96,7 +96,7 @@ public final class RequestTranslator {
                 fault = regular ? "a pseudo-header field after a regular one" : pseudoHeader(in, i);
             } else {
                 regular = true;
-                fault = regular(in, i);
+                fault = translateField(in, i);
             }
             if (fault == null) {
                 fault = FieldRules.unpadded(b, to, in.valueEnd[i]);
@@ -127,7 +127,7 @@ public final class RequestTranslator {
         return null;
     }
 
-    private @Nullable String regular(FieldSection in, int field) {
+    private @Nullable String translateField(FieldSection in, int field) {
         byte[] b = in.bytes;
         int from = in.nameStart[field];
         int to = in.valueStart[field];
@@ -148,14 +148,14 @@ public final class RequestTranslator {
             }
             case 6 -> cookies |= HeaderField.is(b, from, "cookie");
             case 14 -> {
-                return HeaderField.is(b, from, "content-length") ? length(b, to, in.valueEnd[field]) : null;
+                return HeaderField.is(b, from, "content-length") ? parseLength(b, to, in.valueEnd[field]) : null;
             }
             default -> {}
         }
         return null;
     }
 
-    private @Nullable String length(byte[] b, int from, int to) {
+    private @Nullable String parseLength(byte[] b, int from, int to) {
         if (from == to || to - from > MAX_LENGTH_DIGITS) {
             return "a content-length that is not a number";
         }
@@ -173,7 +173,7 @@ public final class RequestTranslator {
         return null;
     }
 
-    private @Nullable String pseudoHeaders(FieldSection in, boolean secure, boolean endsStream) {
+    private @Nullable String translatePseudoHeaders(FieldSection in, boolean secure, boolean endsStream) {
         if (pseudo[PseudoHeader.METHOD] == ABSENT) {
             return "no :method";
         }
@@ -213,13 +213,13 @@ public final class RequestTranslator {
             return "a content-length without data";
         }
         if (extended) {
-            return extendedConnect(in, endsStream, secure);
+            return translateExtendedConnect(in, endsStream, secure);
         }
         refusal = refusal(in, secure);
         return null;
     }
 
-    private @Nullable String extendedConnect(FieldSection in, boolean endsStream, boolean secure) {
+    private @Nullable String translateExtendedConnect(FieldSection in, boolean endsStream, boolean secure) {
         if (pseudo[PseudoHeader.AUTHORITY] == ABSENT) {
             return "an extended CONNECT without an :authority";
         }

@@ -15,7 +15,7 @@ final class ResponseEncoder {
      */
     EncodedFields head(ResponseHead head, @Nullable HeaderEdits edits) {
         out.begin();
-        ResponseFields.head(head, edits, out);
+        ResponseFields.writeHead(head, edits, out);
         return new EncodedFields(out.bytes(), out.length(), head.status < 200);
     }
 
@@ -25,8 +25,8 @@ final class ResponseEncoder {
      */
     EncodedFields upgrade(ResponseHead head) {
         out.begin();
-        out.status(200);
-        ResponseFields.lines(head, null, out);
+        out.writeStatus(200);
+        ResponseFields.writeLines(head, null, out);
         return new EncodedFields(out.bytes(), out.length(), false);
     }
 
@@ -37,7 +37,7 @@ final class ResponseEncoder {
      */
     EncodedFields trailer(byte[] lines) {
         out.begin();
-        ResponseFields.trailer(lines, out);
+        ResponseFields.writeTrailers(lines, out);
         // The trailers may have to wait behind body data. Copy them, because the shared buffer could be overwritten in
         // the meantime.
         byte[] own = out.toBytes();

@@ -12,15 +12,15 @@ public final class ResponseFields {
     /** Receives the fields of a section in order. */
     public interface Sink {
         /** @param code three digits */
-        void status(int code);
+        void writeStatus(int code);
 
         /**
          * Receives one field, whose name and value are ranges of {@code from}. The name may contain upper-case letters.
          * The array is valid only during the call.
          */
-        void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd);
+        void writeField(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd);
 
-        void contentLength(long bytes);
+        void writeContentLength(long bytes);
     }
 
     private final ResponseHead local = new ResponseHead();
@@ -31,28 +31,28 @@ public final class ResponseFields {
      *
      * @param edits the edits to the application's headers, or null
      */
-    public static void head(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
-        out.status(head.status);
-        lines(head, edits, out);
+    public static void writeHead(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
+        out.writeStatus(head.status);
+        writeLines(head, edits, out);
         for (int i = 0; edits != null && i < edits.count(); i++) {
             HeaderEdit edit = edits.get(i);
             if (edit.line().length > 0) {
-                HpackWriter.line(edit.line(), 0, edit.nameLength(), out);
+                HpackWriter.writeLine(edit.line(), 0, edit.nameLength(), out);
             }
         }
         if (head.lines.contentLength != HeaderLines.NO_LENGTH && head.status != 204 && head.status >= 200) {
-            out.contentLength(head.lines.contentLength);
+            out.writeContentLength(head.lines.contentLength);
         }
     }
 
-    static void lines(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
+    static void writeLines(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
         HeaderLines lines = head.lines;
         byte[] b = head.bytes;
         for (int i = 0; i < lines.count; i++) {
             boolean accept = head.status == 101
                     && Ascii.equals(b, lines.nameStart[i], lines.nameEnd[i], WebSocketKey.ACCEPT_FIELD);
             if (!accept && head.passes(i, edits)) {
-                out.field(b, lines.nameStart[i], lines.nameEnd[i], lines.valueStart[i], lines.valueEnd[i]);
+                out.writeField(b, lines.nameStart[i], lines.nameEnd[i], lines.valueStart[i], lines.valueEnd[i]);
             }
         }
     }
@@ -60,10 +60,10 @@ public final class ResponseFields {
     /**
      * @param lines the CRLF-terminated trailer lines returned by {@link io.scrimplb.proxy.http.TrailerFields#allowed}
      */
-    public static void trailer(byte[] lines, Sink out) {
+    public static void writeTrailers(byte[] lines, Sink out) {
         int at = 0;
         while (at < lines.length) {
-            at = HpackWriter.line(lines, at, HpackWriter.until(lines, at, ':'), out);
+            at = HpackWriter.writeLine(lines, at, HpackWriter.until(lines, at, ':'), out);
         }
     }
 
@@ -73,7 +73,7 @@ public final class ResponseFields {
      *
      * @param reply the response, as returned by {@link io.scrimplb.proxy.http.LocalReply#render}
      */
-    public ResponseHead local(byte[] reply) {
+    public ResponseHead parseLocal(byte[] reply) {
         localEnd = 4;
         while (reply[localEnd - 1] != '\n'
                 || reply[localEnd - 2] != '\r'

@@ -47,17 +47,17 @@ final class ResponseTranslator {
 
     private @Nullable String write(FieldSection in) {
         form.clear();
-        String fault = status(in);
+        String fault = translateStatus(in);
         for (int i = 1; i < in.count && fault == null; i++) {
-            fault = field(in, i);
+            fault = translateField(in, i);
         }
         if (fault == null) {
-            form.crlf();
+            form.putCrlf();
         }
         return fault;
     }
 
-    private @Nullable String status(FieldSection in) {
+    private @Nullable String translateStatus(FieldSection in) {
         if (in.count == 0 || !Arrays.equals(in.bytes, in.nameStart[0], in.valueStart[0], STATUS, 0, STATUS.length)) {
             return "no :status";
         }
@@ -67,11 +67,11 @@ final class ResponseTranslator {
         form.put(VERSION);
         form.put(in.bytes, in.valueStart[0], in.valueEnd[0]);
         form.put(SPACE);
-        form.crlf();
+        form.putCrlf();
         return null;
     }
 
-    private @Nullable String field(FieldSection in, int field) {
+    private @Nullable String translateField(FieldSection in, int field) {
         byte[] b = in.bytes;
         int from = in.nameStart[field];
         int to = in.valueStart[field];
@@ -83,7 +83,7 @@ final class ResponseTranslator {
         form.put(b, from, to);
         form.put(COLON);
         form.put(b, to, in.valueEnd[field]);
-        form.crlf();
+        form.putCrlf();
         return null;
     }
 }

@@ -70,7 +70,7 @@ final class StreamInput {
     }
 
     /** Records the arrival of the message head. */
-    void head(int bytes, boolean endsStream) {
+    void recordHead(int bytes, boolean endsStream) {
         bytesIn += bytes;
         ended = endsStream;
     }
@@ -169,7 +169,7 @@ final class StreamInput {
 
     /** Stores the trailers, which end the stream. Returns an error message, or null if they are valid. */
     @Nullable
-    String trailers(FieldSection fields, boolean grpcResponse) {
+    String storeTrailers(FieldSection fields, boolean grpcResponse) {
         bytesIn += fields.length;
         String fault = lengthFault(true);
         if (fault != null) {
@@ -260,12 +260,12 @@ final class StreamInput {
     /** Passes all held data to an upgraded connection. */
     void drain(UpgradedStream to) {
         if (isEmpty() && ended) {
-            to.fromClient(Unpooled.EMPTY_BUFFER, true);
+            to.forwardToEndpoint(Unpooled.EMPTY_BUFFER, true);
         }
         while (!isEmpty()) {
             ByteBuf part = take();
             try {
-                consume(to.fromClient(part, ended && isEmpty()));
+                consume(to.forwardToEndpoint(part, ended && isEmpty()));
             } finally {
                 part.release();
             }

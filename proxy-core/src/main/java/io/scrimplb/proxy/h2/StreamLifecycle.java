@@ -56,7 +56,7 @@ final class StreamLifecycle implements Http2LifecycleManager {
     }
 
     /** Checks that a HEADERS frame is allowed on a stream, and throws a connection error if it is not. */
-    void mayBegin(int streamId) throws Http2Exception {
+    void checkHeadersAllowed(int streamId) throws Http2Exception {
         Http2Stream stream = connection.stream(streamId);
         if (stream != null) {
             if (stream.state() == Http2Stream.State.HALF_CLOSED_REMOTE) {
@@ -72,7 +72,7 @@ final class StreamLifecycle implements Http2LifecycleManager {
                 throw Http2Exception.connectionError(Http2Error.STREAM_CLOSED, "HEADERS on a stream that is closed");
             }
             // The peer sent these trailers before it received our RST_STREAM. They are decoded and ignored.
-            guard.useless(1, clock.getAsLong());
+            guard.countUseless(1, clock.getAsLong());
         }
     }
 
@@ -157,22 +157,22 @@ final class StreamLifecycle implements Http2LifecycleManager {
         Http2Exception fault = Http2CodecUtil.getEmbeddedHttp2Exception(cause);
         try {
             if (fault instanceof Http2Exception.StreamException stream) {
-                streamError(stream, outbound);
+                onStreamError(stream, outbound);
             } else if (fault instanceof Http2Exception.CompositeStreamException several) {
                 for (Http2Exception.StreamException stream : several) {
-                    streamError(stream, outbound);
+                    onStreamError(stream, outbound);
                 }
             } else if (fault != null) {
-                owner.connectionError(fault, true);
+                owner.onConnectionError(fault, true);
             } else {
-                owner.connectionError(new Http2Exception(Http2Error.INTERNAL_ERROR, "trouble", cause), false);
+                owner.onConnectionError(new Http2Exception(Http2Error.INTERNAL_ERROR, "trouble", cause), false);
             }
         } catch (Http2Exception calm) {
-            owner.connectionError(calm, true);
+            owner.onConnectionError(calm, true);
         }
     }
 
-    private void streamError(Http2Exception.StreamException fault, boolean outbound) throws Http2Exception {
+    private void onStreamError(Http2Exception.StreamException fault, boolean outbound) throws Http2Exception {
         Http2Stream stream = connection.stream(fault.streamId());
         if (outbound) {
             // The error came from our own write: data was still queued when the stream ended. Do not penalize the peer,
@@ -190,7 +190,7 @@ final class StreamLifecycle implements Http2LifecycleManager {
         if (fault.error() == Http2Error.REFUSED_STREAM) {
             // The client exceeded the stream limit, perhaps innocently, before reading our SETTINGS. For abuse
             // detection, count this as a useless frame, which is penalized less than a stream reset.
-            guard.useless(1, clock.getAsLong());
+            guard.countUseless(1, clock.getAsLong());
         } else {
             guard.reset(clock.getAsLong());
         }

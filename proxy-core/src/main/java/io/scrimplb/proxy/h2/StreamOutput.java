@@ -58,7 +58,7 @@ final class StreamOutput {
     }
 
     /** Writes a field section. */
-    void fields(EncodedFields fields, boolean last) {
+    void writeFields(EncodedFields fields, boolean last) {
         if (closed()) {
             return;
         }
@@ -70,7 +70,7 @@ final class StreamOutput {
     }
 
     /** Writes data. Takes ownership of {@code part}. */
-    void data(ByteBuf part, boolean last) {
+    void writeData(ByteBuf part, boolean last) {
         int size = part.readableBytes();
         if (closed() || (size == 0 && !last)) {
             part.release();

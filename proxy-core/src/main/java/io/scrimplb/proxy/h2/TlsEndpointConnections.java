@@ -166,7 +166,7 @@ public final class TlsEndpointConnections implements Exchange.Connector {
             boolean http2 = ssl != null && ApplicationProtocolNames.HTTP_2.equals(ssl.applicationProtocol());
             if (tls.http1() != tls) {
                 // HTTP/2 was offered, so the ALPN result shows whether the endpoint supports it.
-                endpoint.state().http1Only(!http2);
+                endpoint.state().setHttp1Only(!http2);
             }
             if (http2) {
                 H2EndpointConnection connection = new H2EndpointConnection(

@@ -63,7 +63,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
             return;
         }
         if (afterHead.isReadable()) {
-            toClient(afterHead.readRetainedSlice(afterHead.readableBytes()));
+            forwardToClient(afterHead.readRetainedSlice(afterHead.readableBytes()));
         }
         setReading(client.isWritable());
     }
@@ -73,7 +73,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
      *
      * @return the number of bytes consumed, which are returned to the flow-control window
      */
-    int fromClient(ByteBuf data, boolean endsStream) {
+    int forwardToEndpoint(ByteBuf data, boolean endsStream) {
         int size = data.readableBytes();
         if (ended) {
             return size;
@@ -102,7 +102,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     }
 
     /** Resumes reading from the endpoint when the client becomes writable. */
-    void clientWritable() {
+    void onClientWritable() {
         setReading(true);
     }
 
@@ -165,17 +165,17 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         loop.tick();
-        toClient((ByteBuf) message);
+        forwardToClient((ByteBuf) message);
     }
 
-    private void toClient(ByteBuf bytes) {
+    private void forwardToClient(ByteBuf bytes) {
         if (ended) {
             bytes.release();
             return;
         }
         activeNanos = loop.now();
         account.sent(bytes.readableBytes());
-        client.responseBody(bytes, false);
+        client.sendBody(bytes, false);
         if (!ended && !client.isWritable()) {
             setReading(false);
         }
@@ -214,7 +214,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
 
     private void endpointEnded() {
         if (end(ByteRelay.Ending.CLOSED)) {
-            client.responseBody(Unpooled.EMPTY_BUFFER, true);
+            client.sendBody(Unpooled.EMPTY_BUFFER, true);
             endpoint.close();
         }
     }

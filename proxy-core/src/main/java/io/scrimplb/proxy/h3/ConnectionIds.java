@@ -91,7 +91,7 @@ final class ConnectionIds implements QuicConnectionIdGenerator, QuicTokenHandler
      * Records which address the datagram being processed came from. New connection IDs depend on this address, so an
      * attacker elsewhere cannot make us generate a victim's ID.
      */
-    void reading(InetAddress sender) {
+    void setSender(InetAddress sender) {
         client = sender;
     }
 

@@ -198,7 +198,7 @@ final class H3ClientConnection extends SweepableHandler
         proved.run();
         addresses.add(peer.inet());
         idleSinceNanos = loop.now();
-        listener().counters().handshake(loop.index(), HandshakeResult.OK);
+        listener().counters().countHandshake(loop.index(), HandshakeResult.OK);
 
         if (context().bans().contains(peer.inet()) || !port.admission().admit(channel, peer.inet(), loop)) {
             closeSoon(Http3ErrorCode.H3_REQUEST_REJECTED);
@@ -255,7 +255,7 @@ final class H3ClientConnection extends SweepableHandler
             ended(cause instanceof SSLException ? HandshakeResult.REFUSED : HandshakeResult.MALFORMED);
             closeSoon(Http3ErrorCode.H3_GENERAL_PROTOCOL_ERROR);
         } else if (cause instanceof RuntimeException || cause instanceof Error) {
-            resources.exchanges().unexpectedFailure(cause);
+            resources.exchanges().reportUnexpectedFailure(cause);
             closeSoon(Http3ErrorCode.H3_INTERNAL_ERROR);
         }
     }
@@ -266,7 +266,7 @@ final class H3ClientConnection extends SweepableHandler
         if (streams.size() >= H2Limits.MAX_STREAMS) {
             // The QUIC library enforces the same stream limit, yet it has accepted this stream. Our list must therefore
             // contain streams that the client has cancelled without our noticing. Close them.
-            eachStream(H3ClientStream::endIfCancelled);
+            forEachStream(H3ClientStream::endIfCancelled);
         }
         if (cancellations.isFlood(peer)) {
             closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
@@ -339,11 +339,11 @@ final class H3ClientConnection extends SweepableHandler
             goingAway = true;
             goAwayNanos = loop.now();
             idleSinceNanos = loop.now();
-            control(new DefaultHttp3GoAwayFrame(ALL_STREAMS));
+            writeControl(new DefaultHttp3GoAwayFrame(ALL_STREAMS));
         }
     }
 
-    private void control(Http3ControlStreamFrame frame) {
+    private void writeControl(Http3ControlStreamFrame frame) {
         QuicStreamChannel control = Http3.getLocalControlStream(channel);
         if (control == null) {
             ReferenceCountUtil.release(frame);
@@ -353,7 +353,7 @@ final class H3ClientConnection extends SweepableHandler
         }
     }
 
-    private void eachStream(Consumer<H3ClientStream> action) {
+    private void forEachStream(Consumer<H3ClientStream> action) {
         if (!streams.isEmpty()) {
             List.copyOf(streams).forEach(action);
         }
@@ -377,7 +377,7 @@ final class H3ClientConnection extends SweepableHandler
             abort();
             return;
         }
-        eachStream(stream -> stream.sweep(nowNanos));
+        forEachStream(stream -> stream.sweep(nowNanos));
         updateProgress();
         drain();
         // Close an idle connection when it times out. Also close it if aborted uploads seem to have left much unread
@@ -395,12 +395,12 @@ final class H3ClientConnection extends SweepableHandler
         }
         if (goingAway && firstRefusedId == ALL_STREAMS && nowNanos - goAwayNanos > progress.reactionNanos()) {
             firstRefusedId = nextStreamId;
-            control(new DefaultHttp3GoAwayFrame(firstRefusedId));
+            writeControl(new DefaultHttp3GoAwayFrame(firstRefusedId));
         }
         if (!streams.isEmpty() && progress.quietNanos(nowNanos) > KEEP_ALIVE_NANOS) {
             QuicStreamChannel control = Http3.getLocalControlStream(channel);
             if (control != null && control.isWritable()) {
-                control(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
+                writeControl(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
             }
         }
         if (streams.isEmpty() && firstRefusedId != ALL_STREAMS && hasLingered(nowNanos)) {
@@ -520,7 +520,7 @@ final class H3ClientConnection extends SweepableHandler
 
     @Override
     public void endForwarded(Predicate<InetAddress> banned) {
-        eachStream(stream -> stream.endForwarded(banned));
+        forEachStream(stream -> stream.endForwarded(banned));
     }
 
     // ---- Closing
@@ -528,7 +528,7 @@ final class H3ClientConnection extends SweepableHandler
     @Override
     public void evict() {
         boolean busy = isBusy();
-        eachStream(H3ClientStream::evict);
+        forEachStream(H3ClientStream::evict);
         ended(HandshakeResult.CROWDED_OUT);
         close(busy ? Http3ErrorCode.H3_EXCESSIVE_LOAD : Http3ErrorCode.H3_NO_ERROR);
     }
@@ -566,11 +566,11 @@ final class H3ClientConnection extends SweepableHandler
         closed = true;
         loop.removeFromSweep(this);
         if (!established) {
-            listener().counters().handshake(loop.index(), result);
+            listener().counters().countHandshake(loop.index(), result);
         }
         // This method may be called from inside a stream's write. Close the streams in a later task, after that write
         // has returned.
-        loop.executor().execute(() -> eachStream(H3ClientStream::gone));
+        loop.executor().execute(() -> forEachStream(H3ClientStream::gone));
         channel.closeFuture().addListener(done -> {
             proved.run();
             addresses.clear();

@@ -98,7 +98,7 @@ final class H3ClientStream extends MultiplexedStream {
         if (fault != null || requests.webSocketKey() != null) {
             // We do not advertise WebSocket support over HTTP/3, so an extended CONNECT counts as malformed. Browsers
             // use TCP for WebSockets instead.
-            malformed(fault == null ? "an extended CONNECT" : fault);
+            rejectMalformed(fault == null ? "an extended CONNECT" : fault);
         } else if (refusal != null) {
             refuse(refusal);
         } else {
@@ -142,7 +142,7 @@ final class H3ClientStream extends MultiplexedStream {
         input.advance();
     }
 
-    private void malformed(String fault) {
+    private void rejectMalformed(String fault) {
         if (!closed && exchange == null && !responded) {
             recordMalformed(fault);
         }
@@ -152,20 +152,20 @@ final class H3ClientStream extends MultiplexedStream {
     // ---- The response
 
     @Override
-    public void interim(ResponseHead head) {
-        output.head(head, null);
+    public void sendInterim(ResponseHead head) {
+        output.writeHead(head, null);
         output.send();
     }
 
     @Override
     protected void writeHead(ResponseHead head, @Nullable HeaderEdits edits, boolean last) {
         responded = true;
-        output.head(head, edits);
+        output.writeHead(head, edits);
     }
 
     @Override
-    public void responseBody(ByteBuf part, boolean last) {
-        output.data(part);
+    public void sendBody(ByteBuf part, boolean last) {
+        output.writeData(part);
     }
 
     /**
@@ -173,9 +173,9 @@ final class H3ClientStream extends MultiplexedStream {
      * arrived after it had read the body.
      */
     @Override
-    public void responseEnd(byte[] lines) {
+    public void endResponse(byte[] lines) {
         if (lines.length > 0 && (wantsTrailers || grpc)) {
-            output.trailer(lines);
+            output.writeTrailers(lines);
         } else {
             output.end();
         }
@@ -192,9 +192,9 @@ final class H3ClientStream extends MultiplexedStream {
     }
 
     /** Called when QUIC has accepted all queued output. */
-    void writable() {
+    void onWritable() {
         if (exchange != null) {
-            exchange.clientWritable();
+            exchange.onClientWritable();
         } else {
             closeIfDone();
         }
@@ -342,19 +342,19 @@ final class H3ClientStream extends MultiplexedStream {
                 if (frame instanceof Http3DataFrame data) {
                     begin();
                     unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
-                    input.data(data.content());
+                    input.forwardData(data.content());
                 } else if (frame instanceof Http3HeadersFrame fields && !headReceived) {
                     request(section(fields));
                 } else if (frame instanceof Http3HeadersFrame fields
                         && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
                     // A field that determines the framing is not allowed in a trailer (RFC 9110, 6.5.1).
-                    malformed("a content-length in the trailer");
+                    rejectMalformed("a content-length in the trailer");
                 } else if (frame instanceof Http3HeadersFrame fields) {
                     begin();
-                    input.trailers(section(fields).trailerLines());
+                    input.storeTrailers(section(fields).trailerLines());
                 }
             } catch (MalformedBodyException e) {
-                malformed(String.valueOf(e.getMessage()));
+                rejectMalformed(String.valueOf(e.getMessage()));
             } finally {
                 ReferenceCountUtil.release(frame);
             }
@@ -380,7 +380,7 @@ final class H3ClientStream extends MultiplexedStream {
                 return;
             }
             if (QuicInternals.isInsideFrame(stream)) {
-                malformed("a truncated frame");
+                rejectMalformed("a truncated frame");
                 return;
             }
             input.end();
@@ -402,9 +402,9 @@ final class H3ClientStream extends MultiplexedStream {
                     || cause instanceof Http3HeadersValidationException
                     || cause instanceof DecoderException
                     || cause instanceof IllegalArgumentException) {
-                malformed("an invalid HTTP/3 message");
+                rejectMalformed("an invalid HTTP/3 message");
             } else {
-                resources.exchanges().unexpectedFailure(cause);
+                resources.exchanges().reportUnexpectedFailure(cause);
                 close(Http3ErrorCode.H3_INTERNAL_ERROR);
             }
         }

@@ -69,7 +69,7 @@ final class H3StreamInput {
     }
 
     /** Forwards body data, and buffers whatever the endpoint cannot accept yet. */
-    void data(ByteBuf data) {
+    void forwardData(ByteBuf data) {
         dataBytes += data.readableBytes();
         if (exchange != null && !held.isReadable() && !exchange.endpointIsFull()) {
             exchange.forwardBody(data);
@@ -83,7 +83,7 @@ final class H3StreamInput {
         }
     }
 
-    void trailers(byte[] lines) {
+    void storeTrailers(byte[] lines) {
         trailers = lines;
         loop.memory().charge(lines.length);
     }

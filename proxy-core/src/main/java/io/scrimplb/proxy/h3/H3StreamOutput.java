@@ -93,9 +93,9 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
      *
      * @param edits the changes to make to the application's headers, or null
      */
-    void head(ResponseHead head, @Nullable HeaderEdits edits) {
+    void writeHead(ResponseHead head, @Nullable HeaderEdits edits) {
         section = new DefaultHttp3Headers(false);
-        ResponseFields.head(head, edits, this);
+        ResponseFields.writeHead(head, edits, this);
         writeSection();
     }
 
@@ -104,25 +104,25 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
      *
      * @param lines the trailer lines, each ending in CRLF
      */
-    void trailer(byte[] lines) {
+    void writeTrailers(byte[] lines) {
         section = new DefaultHttp3Headers(false);
-        ResponseFields.trailer(lines, this);
+        ResponseFields.writeTrailers(lines, this);
         writeSection();
         end();
     }
 
     private void writeSection() {
-        frame(new DefaultHttp3HeadersFrame(Objects.requireNonNull(section)));
+        writeFrame(new DefaultHttp3HeadersFrame(Objects.requireNonNull(section)));
         section = null;
     }
 
     @Override
-    public void status(int code) {
+    public void writeStatus(int code) {
         Objects.requireNonNull(section).status(Integer.toString(code));
     }
 
     @Override
-    public void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
+    public void writeField(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
         Objects.requireNonNull(section)
                 .add(
                         new AsciiString(from, nameStart, nameEnd - nameStart, false).toLowerCase(),
@@ -130,14 +130,14 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
     }
 
     @Override
-    public void contentLength(long bytes) {
+    public void writeContentLength(long bytes) {
         Objects.requireNonNull(section).add(HttpHeaderNames.CONTENT_LENGTH, Long.toString(bytes));
     }
 
     /** Takes ownership of {@code part}. */
-    void data(ByteBuf part) {
+    void writeData(ByteBuf part) {
         if (part.isReadable()) {
-            frame(new DefaultHttp3DataFrame(part));
+            writeFrame(new DefaultHttp3DataFrame(part));
         } else {
             part.release();
         }
@@ -146,7 +146,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         }
     }
 
-    private void frame(Http3RequestStreamFrame frame) {
+    private void writeFrame(Http3RequestStreamFrame frame) {
         if (closed || hasEnded() || !stream.isOpen()) {
             ReferenceCountUtil.release(frame);
             return;
@@ -235,7 +235,7 @@ final class H3StreamOutput extends ChannelDuplexHandler implements ResponseField
         blocked = false;
         send();
         if (!blocked) {
-            owner.writable();
+            owner.onWritable();
         }
     }
 

@@ -232,7 +232,7 @@ public final class Http3Port implements DatagramService {
     /** Stops accepting connections. The sockets stay open until the last connection has ended. */
     @Override
     public void close(Runnable closing) {
-        listener.http3(false);
+        listener.setHttp3(false);
         closeSockets = closing;
         release();
     }

@@ -236,7 +236,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
             ctx.pipeline().addLast(output, codec(ids));
         }
-        ids.reading(packet.sender().getAddress());
+        ids.setSender(packet.sender().getAddress());
         amplification.received(packet.sender().getAddress(), size);
         boolean ofHandshake = hasLongHeader(datagram);
         if (ofHandshake) {
@@ -394,7 +394,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (cause instanceof IOException) {
             drop(DropReason.MALFORMED);
         } else {
-            resources.exchanges().unexpectedFailure(cause);
+            resources.exchanges().reportUnexpectedFailure(cause);
         }
     }
 }

@@ -102,7 +102,7 @@ public final class EjectionState {
      * Records that the endpoint's host is still alive at the TCP level while a request waits for its response. This
      * suggests that the endpoint is busy and not dead.
      */
-    public void busy(long nowNanos) {
+    public void markBusy(long nowNanos) {
         busyNanos = nowNanos;
     }
 

@@ -140,7 +140,7 @@ public final class EndpointHealth {
     }
 
     /** Sets the health checker, or null if the endpoint has no health check. */
-    public void checker(@Nullable Checker runs) {
+    public void setChecker(@Nullable Checker runs) {
         checker = runs;
     }
 
@@ -157,7 +157,7 @@ public final class EndpointHealth {
      * Must be called just before an ejected endpoint returns to service. Requires a new health check if the endpoint
      * was considered dead, because a restarted application may accept connections before it is ready.
      */
-    public void returns(long nowNanos) {
+    public void prepareReturn(long nowNanos) {
         Checker checks = checker;
         if (checks != null && ejection.isDead(nowNanos)) {
             requireCheck();

@@ -67,7 +67,7 @@ public final class StallDetector {
         if (!isStalled()
                 && !isTrusted(nowNanos)
                 && waitedNanos >= Math.max(MIN_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {
-            stallAt(nowNanos);
+            markStalled(nowNanos);
         }
         return beginWatch();
     }
@@ -82,7 +82,7 @@ public final class StallDetector {
      * Records that an endpoint that seemed stalled has answered a probe, so it was merely slow. Clears the stall and
      * suspends stall detection for a while.
      */
-    public void works(long nowNanos) {
+    public void markResponsive(long nowNanos) {
         trustNanos = Math.min(MAX_TRUST_NANOS, Math.max(FIRST_TRUST_NANOS, 2 * trustNanos));
         trustedUntilNanos = nowNanos + trustNanos;
         answered();
@@ -97,7 +97,7 @@ public final class StallDetector {
         if (!isTrusted(nowNanos)) {
             broken = true;
             if (!isStalled()) {
-                stallAt(nowNanos);
+                markStalled(nowNanos);
             }
         }
         return beginWatch();
@@ -126,7 +126,7 @@ public final class StallDetector {
         return trustNanos != 0 && nowNanos - trustedUntilNanos < 0;
     }
 
-    private void stallAt(long nowNanos) {
+    private void markStalled(long nowNanos) {
         sinceNanos = notZero(nowNanos);
     }
 

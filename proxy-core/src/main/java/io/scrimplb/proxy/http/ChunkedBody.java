@@ -173,7 +173,7 @@ public final class ChunkedBody {
         byte b = in.readByte();
         switch (state) {
             case SIZE -> {
-                if (sizeByte(b)) {
+                if (parseSizeByte(b)) {
                     emitFraming(in, at, allocator);
                 }
             }
@@ -217,12 +217,12 @@ public final class ChunkedBody {
                     emitFraming(in, at, allocator);
                     state = State.END_LF;
                 } else {
-                    trailerByte(b);
+                    parseTrailerByte(b);
                     state = State.TRAILER_LINE;
                 }
             }
             case TRAILER_LINE -> {
-                trailerByte(b);
+                parseTrailerByte(b);
                 if (b == '\r') {
                     state = State.TRAILER_LF;
                 }
@@ -231,7 +231,7 @@ public final class ChunkedBody {
                 if (b != '\n') {
                     throw BAD_TRAILER_LINE;
                 }
-                trailerByte(b);
+                parseTrailerByte(b);
                 state = State.TRAILER_START;
             }
             case END_LF -> {
@@ -244,7 +244,7 @@ public final class ChunkedBody {
     }
 
     /** Parses one byte of a chunk size line, and returns whether the byte should be forwarded. */
-    private boolean sizeByte(byte b) throws MalformedBodyException {
+    private boolean parseSizeByte(byte b) throws MalformedBodyException {
         int digit = Ascii.hex(b);
         if (digit >= 0) {
             if (digits == 0) {
@@ -285,7 +285,7 @@ public final class ChunkedBody {
         }
     }
 
-    private void trailerByte(byte b) throws MalformedBodyException {
+    private void parseTrailerByte(byte b) throws MalformedBodyException {
         ByteArrayOutputStream section = trailers;
         if (section == null) {
             section = new ByteArrayOutputStream();

@@ -36,7 +36,7 @@ public final class HeadBuffer {
         put(from, 0, from.length);
     }
 
-    public void crlf() {
+    public void putCrlf() {
         put(CRLF);
     }
 

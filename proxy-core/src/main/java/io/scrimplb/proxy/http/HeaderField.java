@@ -97,32 +97,32 @@ public final class HeaderField {
     private static final Name[][] NAMES = new Name[26][0];
 
     static {
-        plain(HOST, "host");
-        plain(CONNECTION, "connection");
-        plain(UPGRADE, "upgrade");
-        plain(EXPECT, "expect");
-        plain(TE, "te");
-        plain(TRAILER, "trailer");
-        plain(ACCEPT, "accept");
-        plain(USER_AGENT, "user-agent");
-        plain(AUTHORIZATION, "authorization");
-        plain(AUTHENTICATE, "www-authenticate", "proxy-authenticate");
-        plain(STRICT_TRANSPORT_SECURITY, "strict-transport-security");
-        plain(OTHER_FORWARDING, "forwarded");
+        addPlain(HOST, "host");
+        addPlain(CONNECTION, "connection");
+        addPlain(UPGRADE, "upgrade");
+        addPlain(EXPECT, "expect");
+        addPlain(TE, "te");
+        addPlain(TRAILER, "trailer");
+        addPlain(ACCEPT, "accept");
+        addPlain(USER_AGENT, "user-agent");
+        addPlain(AUTHORIZATION, "authorization");
+        addPlain(AUTHENTICATE, "www-authenticate", "proxy-authenticate");
+        addPlain(STRICT_TRANSPORT_SECURITY, "strict-transport-security");
+        addPlain(OTHER_FORWARDING, "forwarded");
         // Never forward a "Proxy" header. CGI would turn it into the variable HTTP_PROXY, which redirects the
         // application's outgoing requests (httpoxy, CVE-2016-5385).
-        plain(HOP_BY_HOP, "keep-alive", "proxy-connection", "http2-settings", "proxy");
-        guarded(HOP_BY_HOP, "proxy-authorization");
-        guarded(CONTENT_LENGTH, "content-length");
-        guarded(TRANSFER_ENCODING, "transfer-encoding");
-        guarded(CDN_LOOP, "cdn-loop");
-        guarded(X_REAL_IP, "x-real-ip");
-        guarded(X_REQUEST_ID, "x-request-id");
-        guarded(X_FORWARDED_FOR, "x-forwarded-for");
-        guarded(X_FORWARDED_PROTO, "x-forwarded-proto");
-        guarded(X_FORWARDED_HOST, "x-forwarded-host");
-        guarded(X_FORWARDED_PORT, "x-forwarded-port");
-        guarded(
+        addPlain(HOP_BY_HOP, "keep-alive", "proxy-connection", "http2-settings", "proxy");
+        addGuarded(HOP_BY_HOP, "proxy-authorization");
+        addGuarded(CONTENT_LENGTH, "content-length");
+        addGuarded(TRANSFER_ENCODING, "transfer-encoding");
+        addGuarded(CDN_LOOP, "cdn-loop");
+        addGuarded(X_REAL_IP, "x-real-ip");
+        addGuarded(X_REQUEST_ID, "x-request-id");
+        addGuarded(X_FORWARDED_FOR, "x-forwarded-for");
+        addGuarded(X_FORWARDED_PROTO, "x-forwarded-proto");
+        addGuarded(X_FORWARDED_HOST, "x-forwarded-host");
+        addGuarded(X_FORWARDED_PORT, "x-forwarded-port");
+        addGuarded(
                 CLIENT_ADDRESS,
                 "cf-connecting-ip",
                 "cf-connecting-ipv6",
@@ -152,11 +152,11 @@ public final class HeaderField {
 
     private HeaderField() {}
 
-    private static void plain(int kind, String... names) {
+    private static void addPlain(int kind, String... names) {
         add(kind, false, names);
     }
 
-    private static void guarded(int kind, String... names) {
+    private static void addGuarded(int kind, String... names) {
         add(kind, true, names);
     }
 

@@ -54,7 +54,7 @@ public final class HeaderLines {
     @Nullable
     public String parseTrailer(byte[] section, int maxCount) {
         trailer = true;
-        return lines(section, 0, section.length, maxCount);
+        return parseLines(section, 0, section.length, maxCount);
     }
 
     /**
@@ -66,10 +66,10 @@ public final class HeaderLines {
     @Nullable
     public String parse(byte[] head, int start, int end, int maxCount) {
         trailer = false;
-        return lines(head, start, end, maxCount);
+        return parseLines(head, start, end, maxCount);
     }
 
-    private @Nullable String lines(byte[] head, int start, int end, int maxCount) {
+    private @Nullable String parseLines(byte[] head, int start, int end, int maxCount) {
         bytes = head;
         count = 0;
         contentLength = NO_LENGTH;
@@ -82,14 +82,14 @@ public final class HeaderLines {
         int at = start;
         while (head[at] != '\r') {
             if (count == maxCount) {
-                return fault(at, TOO_MANY);
+                return recordFault(at, TOO_MANY);
             }
             int from = at;
             while (Ascii.isToken(head[at])) {
                 at++;
             }
             if (head[at] != ':' || at == from) {
-                return fault(from, lineFault(head[from], head[at]));
+                return recordFault(from, lineFault(head[from], head[at]));
             }
             int nameTo = at++;
             while (Ascii.isBlank(head[at])) {
@@ -100,7 +100,7 @@ public final class HeaderLines {
                 at++;
             }
             if (head[at] != '\r' || head[at + 1] != '\n') {
-                return fault(from, "a header value contains a control character or a bare CR or LF");
+                return recordFault(from, "a header value contains a control character or a bare CR or LF");
             }
             int valueTo = at;
             while (valueTo > valueFrom && Ascii.isBlank(head[valueTo - 1])) {
@@ -109,16 +109,16 @@ public final class HeaderLines {
             at += 2;
             String fault = add(from, nameTo, valueFrom, valueTo);
             if (fault != null) {
-                return fault(from, fault);
+                return recordFault(from, fault);
             }
         }
         if (head[at + 1] != '\n' || at + 2 != end) {
-            return fault(at, "a bare CR in the header");
+            return recordFault(at, "a bare CR in the header");
         }
         return namesFields ? dropFieldsNamedInConnection() : null;
     }
 
-    private String fault(int line, String what) {
+    private String recordFault(int line, String what) {
         faultAt = line;
         return what;
     }
@@ -145,7 +145,7 @@ public final class HeaderLines {
             return null;
         }
         if (fieldKind == HeaderField.CONTENT_LENGTH) {
-            return length(valueFrom, valueTo);
+            return parseLength(valueFrom, valueTo);
         }
         if (fieldKind == HeaderField.TRANSFER_ENCODING) {
             transferEncodings++;
@@ -153,7 +153,7 @@ public final class HeaderLines {
             return chunked && transferEncodings == 1 ? null : "a Transfer-Encoding other than a single 'chunked'";
         }
         if (fieldKind == HeaderField.CONNECTION) {
-            connection(valueFrom, valueTo);
+            parseConnection(valueFrom, valueTo);
         }
         return null;
     }
@@ -162,7 +162,7 @@ public final class HeaderLines {
      * Parses {@code Content-Length}. It must consist of digits, fit in 63 bits, and agree with any duplicate header
      * (RFC 9112, 6.3).
      */
-    private @Nullable String length(int from, int to) {
+    private @Nullable String parseLength(int from, int to) {
         if (to == from || to - from > 19) {
             return "Content-Length is not a number";
         }
@@ -183,7 +183,7 @@ public final class HeaderLines {
         return null;
     }
 
-    private void connection(int from, int to) {
+    private void parseConnection(int from, int to) {
         // Fast path: most Connection headers are exactly "keep-alive" or "close".
         if (Ascii.equals(bytes, from, to, "keep-alive")) {
             keepAlive = true;
@@ -215,7 +215,7 @@ public final class HeaderLines {
                 }
                 if (at > from) {
                     if (++options > MAX_CONNECTION_OPTIONS) {
-                        return fault(nameStart[c], "too many options in the Connection header");
+                        return recordFault(nameStart[c], "too many options in the Connection header");
                     }
                     drop(from, at);
                 }

@@ -35,22 +35,22 @@ public final class MessageBody {
     }
 
     /** Prepares for a message without a body. */
-    public void none() {
+    public void expectNone() {
         edits = null;
         kind = Kind.NONE;
         trailers = TrailerFields.NONE;
     }
 
-    public void length(long bytes) {
-        none();
+    public void expectLength(long bytes) {
+        expectNone();
         kind = bytes == 0 ? Kind.NONE : Kind.LENGTH;
         remaining = bytes;
         minimumSize = bytes;
     }
 
     /** See {@link ChunkedBody#begin}. */
-    public void chunked(boolean keepFraming, boolean passTrailers, boolean blanksAllowed) {
-        none();
+    public void expectChunked(boolean keepFraming, boolean passTrailers, boolean blanksAllowed) {
+        expectNone();
         kind = Kind.CHUNKED;
         ChunkedBody decoder = chunks;
         if (decoder == null) {
@@ -66,8 +66,8 @@ public final class MessageBody {
      * @param inChunks whether to forward the body with chunked encoding
      * @param passTrailers whether to forward trailer fields
      */
-    public void untilEnd(boolean inChunks, boolean passTrailers) {
-        none();
+    public void expectUntilEnd(boolean inChunks, boolean passTrailers) {
+        expectNone();
         kind = Kind.UNTIL_END;
         asChunks = inChunks;
         keepTrailers = passTrailers;
@@ -80,18 +80,18 @@ public final class MessageBody {
      *
      * @param isHead whether the response is to a HEAD request
      */
-    public void contentOf(ResponseHead head, boolean isHead) {
+    public void expectContentOf(ResponseHead head, boolean isHead) {
         HeaderLines lines = head.lines;
         if (head.bodiless(isHead) || head.endsStream) {
             // No body follows. For example, a gRPC call that fails immediately sends only a head, which carries the
             // status and ends the stream.
-            none();
+            expectNone();
         } else if (lines.chunked) {
-            chunked(false, true, true);
+            expectChunked(false, true, true);
         } else if (lines.contentLength != HeaderLines.NO_LENGTH) {
-            length(lines.contentLength);
+            expectLength(lines.contentLength);
         } else {
-            untilEnd(false, true);
+            expectUntilEnd(false, true);
         }
     }
 

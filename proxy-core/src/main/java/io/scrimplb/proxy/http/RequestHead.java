@@ -130,9 +130,9 @@ public final class RequestHead {
             return HeaderLines.TOO_MANY.equals(fault) ? LocalReply.HEAD_TOO_LARGE : LocalReply.badRequest(fault);
         }
         complete = true;
-        LocalReply refusal = fields();
+        LocalReply refusal = parseFields();
         if (refusal == null) {
-            refusal = target();
+            refusal = parseTarget();
         }
         if (refusal == null && lines.transferEncodings > 0) {
             refusal = lines.contentLength != HeaderLines.NO_LENGTH || minorVersion == 0 ? BAD_FRAMING : null;
@@ -233,7 +233,7 @@ public final class RequestHead {
         return at + 10;
     }
 
-    private @Nullable LocalReply fields() {
+    private @Nullable LocalReply parseFields() {
         connectionLogin = false;
         expectsContinue = false;
         wantsTrailers = false;
@@ -306,7 +306,7 @@ public final class RequestHead {
                 && !Ascii.startsWith(bytes, from, to, "tls");
     }
 
-    private @Nullable LocalReply target() {
+    private @Nullable LocalReply parseTarget() {
         absoluteTarget = false;
         int from = targetStart;
         if (bytes[from] == '*') {
@@ -321,13 +321,13 @@ public final class RequestHead {
             return BAD_TARGET;
         }
         if (bytes[from] != '/') {
-            return absolute();
+            return parseAbsoluteTarget();
         }
         findPath(from);
         return null;
     }
 
-    private @Nullable LocalReply absolute() {
+    private @Nullable LocalReply parseAbsoluteTarget() {
         int skip = targetEnd - targetStart > 7 && Ascii.equals(bytes, targetStart, targetStart + 7, "http://")
                 ? 7
                 : targetEnd - targetStart > 8 && Ascii.equals(bytes, targetStart, targetStart + 8, "https://") ? 8 : 0;

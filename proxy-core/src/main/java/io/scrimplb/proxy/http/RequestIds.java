@@ -33,15 +33,15 @@ public final class RequestIds {
 
     public String next() {
         byte[] id = new byte[LENGTH];
-        next(id, 0);
+        writeNext(id, 0);
         return new String(id, StandardCharsets.US_ASCII);
     }
 
-    public void next(byte[] into, int offset) {
+    public void writeNext(byte[] into, int offset) {
         state += GOLDEN_GAMMA;
-        hex(SplitMix.mix(prefix ^ state), into, offset);
+        writeHex(SplitMix.mix(prefix ^ state), into, offset);
         state += GOLDEN_GAMMA;
-        hex(SplitMix.mix(state), into, offset + 16);
+        writeHex(SplitMix.mix(state), into, offset + 16);
     }
 
     /**
@@ -65,7 +65,7 @@ public final class RequestIds {
         return true;
     }
 
-    private static void hex(long bits, byte[] into, int offset) {
+    private static void writeHex(long bits, byte[] into, int offset) {
         long rest = bits;
         for (int i = offset + 15; i >= offset; i--) {
             into[i] = HEX[(int) (rest & 15)];

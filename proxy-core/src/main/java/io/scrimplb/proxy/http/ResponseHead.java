@@ -56,15 +56,15 @@ public final class ResponseHead {
     @Nullable
     public String parse(byte[] head, int length) {
         ambiguousFraming = false;
-        String fault = strictly(head, length);
+        String fault = parseStrictly(head, length);
         if (fault == null) {
             return fault;
         }
         byte[] repaired = ResponseRepair.repair(head, length);
-        if (repaired == null || strictly(repaired, repaired.length) != null) {
+        if (repaired == null || parseStrictly(repaired, repaired.length) != null) {
             // The repair failed, and parsing the repaired copy may have overwritten this object's fields. Parse the
             // original again, so that faultyLine() shows what the endpoint really sent.
-            return strictly(head, length);
+            return parseStrictly(head, length);
         }
         ambiguousFraming = true;
         return null;
@@ -75,7 +75,7 @@ public final class ResponseHead {
         return MessageExcerpt.ofLine(bytes, lines.faultAt, end);
     }
 
-    private @Nullable String strictly(byte[] head, int length) {
+    private @Nullable String parseStrictly(byte[] head, int length) {
         bytes = head;
         end = length;
         lines.faultAt = 0;

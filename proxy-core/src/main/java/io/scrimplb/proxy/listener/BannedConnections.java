@@ -82,7 +82,7 @@ public final class BannedConnections {
         if (channel == null || !isBanned(channel, context)) {
             holder.endForwarded(context.bans()::contains);
         } else if (holder.isBusy() || !context.bans().isValidating()) {
-            context.unattributed().error(loop.index(), ErrorCause.BANNED);
+            context.unattributed().countError(loop.index(), ErrorCause.BANNED);
             holder.abort();
         }
     }

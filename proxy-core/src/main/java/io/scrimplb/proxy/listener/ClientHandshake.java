@@ -135,7 +135,7 @@ final class ClientHandshake extends SweepableHandler {
             over = true;
             resources.loop().removeFromSweep(this);
             resources.loop().memory().charge(-Footprint.ofHandshake(engine) - input.memoryBytes());
-            listener.counters().handshake(resources.loop().index(), result);
+            listener.counters().countHandshake(resources.loop().index(), result);
         }
     }
 
@@ -151,7 +151,7 @@ final class ClientHandshake extends SweepableHandler {
             if (cause instanceof IOException) {
                 log.debug("{} failed during the TLS handshake: {}", context.channel(), cause.toString());
             } else {
-                resources.h1().unexpectedFailure(cause);
+                resources.h1().reportUnexpectedFailure(cause);
             }
             context.close();
         }

@@ -168,7 +168,7 @@ final class ClientHelloHandler extends SweepableHandler {
                 : table.find(hello, local == null ? null : local.getAddress());
         if (!(challenge && certificate != null) && BannedConnections.isBanned(ctx.channel(), resources.context())) {
             bytes.release();
-            resources.context().unattributed().error(loop.index(), ErrorCause.BANNED);
+            resources.context().unattributed().countError(loop.index(), ErrorCause.BANNED);
             ctx.close();
             return;
         }
@@ -177,7 +177,7 @@ final class ClientHelloHandler extends SweepableHandler {
             return;
         }
         if (challenge && certificate == null
-                || !challenge && !hello.protocols().isEmpty() && !speaksOneOf(hello, table)) {
+                || !challenge && !hello.protocols().isEmpty() && !supportsOfferedProtocol(hello, table)) {
             // Refuse the handshake if none of the client's ALPN protocols can be served (RFC 7301, 3.2).
             bytes.release();
             refuse(ctx, HandshakeResult.NO_PROTOCOL, NO_APPLICATION_PROTOCOL);
@@ -289,7 +289,7 @@ final class ClientHelloHandler extends SweepableHandler {
         return true;
     }
 
-    private static boolean speaksOneOf(ClientHello hello, CertificateTable table) {
+    private static boolean supportsOfferedProtocol(ClientHello hello, CertificateTable table) {
         for (String protocol : TlsContextFactory.clientProtocols(table.http2())) {
             if (hello.protocols().contains(protocol)) {
                 return true;
@@ -313,16 +313,16 @@ final class ClientHelloHandler extends SweepableHandler {
 
     /** Sends a plaintext error to a client that used plain HTTP, and closes the connection. */
     private void answerClearText(Channel open) {
-        resources.context().unattributed().error(loop.index(), ErrorCause.BAD_REQUEST);
+        resources.context().unattributed().countError(loop.index(), ErrorCause.BAD_REQUEST);
         byte[] reply = resources.h1().refusal(CLEAR_TEXT);
         listener.counters().sent(loop.index(), reply.length);
         open.write(Unpooled.wrappedBuffer(reply));
-        LingeringClose.of(
+        LingeringClose.start(
                 loop, open, true, resources.context().snapshot().deadlines().clientIdle(), null);
     }
 
     private void count(HandshakeResult result) {
-        listener.counters().handshake(loop.index(), result);
+        listener.counters().countHandshake(loop.index(), result);
     }
 
     @Override
@@ -342,7 +342,7 @@ final class ClientHelloHandler extends SweepableHandler {
         if (cause instanceof IOException) {
             log.debug("{} failed before its TLS handshake: {}", ctx.channel(), cause.toString());
         } else {
-            resources.h1().unexpectedFailure(cause);
+            resources.h1().reportUnexpectedFailure(cause);
         }
         ctx.close();
     }

@@ -51,13 +51,13 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         if (listener.forParents()) {
             BannedConnections.markParent(channel);
         } else if (BannedConnections.refuses(channel, listener, resources.context())) {
-            resources.context().unattributed().error(resources.loop().index(), ErrorCause.BANNED);
+            resources.context().unattributed().countError(resources.loop().index(), ErrorCause.BANNED);
             channel.close();
             return;
         }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
             // The connection limit has been reached. Just close, because even an error response would use resources.
-            resources.context().unattributed().error(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
+            resources.context().unattributed().countError(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
             channel.close();
             return;
         }
@@ -69,7 +69,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
             trusted = snapshot.trusted(listener).contains(peer.getAddress());
             int limit = snapshot.limits().connectionsPerClient();
             if (!trusted && !clients.admit(channel, peer.getAddress(), limit)) {
-                resources.context().unattributed().error(resources.loop().index(), ErrorCause.CLIENT_CONNECTIONS);
+                resources.context().unattributed().countError(resources.loop().index(), ErrorCause.CLIENT_CONNECTIONS);
                 channel.close();
                 return;
             }
@@ -121,7 +121,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
      */
     private void refuseStranger(Channel channel) {
         ApplicationCounters counters = resources.context().unattributed();
-        counters.error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
+        counters.countError(resources.loop().index(), ErrorCause.NOT_ALLOWED);
         if (channel.remoteAddress() instanceof InetSocketAddress peer
                 && counters.shouldLogFault("no parent", resources.loop().now())) {
             log.warn(

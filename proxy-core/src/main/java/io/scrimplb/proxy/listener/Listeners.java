@@ -200,7 +200,7 @@ public final class Listeners {
                                     http,
                                     tcp.handle,
                                     openUdp(address, QuicAdmission.port(resources, clients, context, tcp.handle))));
-                    tcp.handle.http3(true);
+                    tcp.handle.setHttp3(true);
                     log.info("listening on {}/udp for HTTP/3", text(address));
                 } catch (IOException e) {
                     problems.add(bindFailure(name, "UDP port " + text(address) + " for HTTP/3", e));

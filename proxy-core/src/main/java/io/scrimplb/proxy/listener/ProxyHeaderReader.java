@@ -194,7 +194,7 @@ final class ProxyHeaderReader extends SweepableHandler {
     private void refuse(ChannelHandlerContext context, ErrorCause cause) {
         done = true;
         loop.removeFromSweep(this);
-        this.context.unattributed().error(loop.index(), cause);
+        this.context.unattributed().countError(loop.index(), cause);
         context.close();
     }
 

@@ -44,7 +44,7 @@ record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle l
     }
 
     private boolean refuse(ErrorCause cause, Loop loop) {
-        context.unattributed().error(loop.index(), cause);
+        context.unattributed().countError(loop.index(), cause);
         return false;
     }
 }

@@ -90,7 +90,7 @@ public final class ListenerHandle {
         return http3;
     }
 
-    public void http3(boolean served) {
+    public void setHttp3(boolean served) {
         http3 = served;
     }
 

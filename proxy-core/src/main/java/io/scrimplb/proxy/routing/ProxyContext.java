@@ -175,7 +175,7 @@ public final class ProxyContext {
         return parents;
     }
 
-    public void parents(NetworkSet next) {
+    public void setParents(NetworkSet next) {
         parents = next;
     }
 }

@@ -151,10 +151,10 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
         upstream = to;
         to.counters().request(loop.index());
-        attempt.of(to);
+        attempt.setUpstream(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
-        attempt.from(from == null ? null : from.getAddress(), listener.version());
+        attempt.setOrigin(from == null ? null : from.getAddress(), listener.version());
         if (to.balancer().reads() && from != null) {
             attempt.describe(new BalancedSession(from.getAddress()));
         }
@@ -174,7 +174,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             client.close();
             return;
         }
-        Endpoint endpoint = attempt.next();
+        Endpoint endpoint = attempt.pickNext();
         if (endpoint != null) {
             connect(client, to, endpoint);
         } else if (race.isEmpty() && !attempt.waitForEndpoint(this::recheck)) {
@@ -423,7 +423,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
 
     @Override
     public void updateUsage(long nowNanos) {
-        attempt.age(nowNanos);
+        attempt.updateAge(nowNanos);
     }
 
     @Override
@@ -460,7 +460,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     private void account(@Nullable ErrorCause cause) {
         Upstream to = upstream;
         if (cause != null) {
-            counters().error(loop.index(), cause);
+            counters().countError(loop.index(), cause);
             if (to != null && !cause.isByClient()) {
                 to.counters().failed(loop.index());
             }

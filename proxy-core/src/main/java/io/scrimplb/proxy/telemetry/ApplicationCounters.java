@@ -40,7 +40,7 @@ public final class ApplicationCounters {
     }
 
     /** Counts an error. Must be called on the event loop with the given index. */
-    public void error(int loop, ErrorCause cause) {
+    public void countError(int loop, ErrorCause cause) {
         counters.mark(loop, System.nanoTime());
         counters.add(loop, cause.ordinal(), 1);
     }

@@ -132,7 +132,7 @@ public final class EndpointCounters {
         return streams.get();
     }
 
-    public void streams(int change) {
+    public void addStreams(int change) {
         streams.addAndGet(change);
     }
 

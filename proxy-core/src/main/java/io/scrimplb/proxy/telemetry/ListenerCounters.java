@@ -43,7 +43,7 @@ public final class ListenerCounters {
         counters.add(loop, BYTES_OUT, bytes);
     }
 
-    public void handshake(int loop, HandshakeResult result) {
+    public void countHandshake(int loop, HandshakeResult result) {
         counters.add(loop, HANDSHAKES + result.ordinal(), 1);
     }
 

@@ -76,13 +76,13 @@ final class ClientHelloParser {
      */
     static @Nullable ClientHello parse(byte[] message, int from) {
         try {
-            return new ClientHelloParser(message, from).message();
+            return new ClientHelloParser(message, from).parseMessage();
         } catch (Malformed e) {
             return null;
         }
     }
 
-    private ClientHello message() throws Malformed {
+    private ClientHello parseMessage() throws Malformed {
         int end = bytes.length;
         // Skip the legacy version field. TLS 1.3 is negotiated through an extension.
         number(2, end);
@@ -108,33 +108,33 @@ final class ClientHelloParser {
                 checkCount(count);
                 int type = number(2, end);
                 int extensionEnd = part(2, end);
-                extension(type, extensionEnd);
+                parseExtension(type, extensionEnd);
                 at = extensionEnd;
             }
         }
         return new ClientHello(serverName, protocols, version13, suites, signatureSchemes, groups);
     }
 
-    private void extension(int type, int end) throws Malformed {
+    private void parseExtension(int type, int end) throws Malformed {
         switch (type) {
             case SERVER_NAME -> {
-                once(1);
+                requireOnce(1);
                 serverName = serverName(end);
             }
             case SUPPORTED_GROUPS -> {
-                once(2);
+                requireOnce(2);
                 groups = numbers(whole(2, end));
             }
             case SIGNATURE_ALGORITHMS -> {
-                once(4);
+                requireOnce(4);
                 signatureSchemes = numbers(whole(2, end));
             }
             case APPLICATION_PROTOCOLS -> {
-                once(8);
-                protocols = protocols(whole(2, end));
+                requireOnce(8);
+                protocols = parseProtocols(whole(2, end));
             }
             case SUPPORTED_VERSIONS -> {
-                once(16);
+                requireOnce(16);
                 version13 = numbers(whole(1, end)).contains(TLS13);
             }
             case CERTIFICATE_SIGNATURE_ALGORITHMS -> numbers(whole(2, end));
@@ -165,7 +165,7 @@ final class ClientHelloParser {
         }
     }
 
-    private void once(int bit) throws Malformed {
+    private void requireOnce(int bit) throws Malformed {
         if ((seen & bit) != 0) {
             throw new Malformed();
         }
@@ -205,7 +205,7 @@ final class ClientHelloParser {
         return letters && before != '.' ? name.toLowerCase(Locale.ROOT) : null;
     }
 
-    private List<String> protocols(int end) throws Malformed {
+    private List<String> parseProtocols(int end) throws Malformed {
         List<String> names = new ArrayList<>();
         while (at < end) {
             int name = part(1, end);

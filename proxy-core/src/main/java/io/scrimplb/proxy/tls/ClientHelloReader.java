@@ -96,7 +96,7 @@ public final class ClientHelloReader {
             nextRecord += RECORD_HEADER_BYTES + length;
             gathered += length;
             if (gathered >= HANDSHAKE_HEADER_BYTES) {
-                State found = message(in);
+                State found = parseMessage(in);
                 if (found != State.INCOMPLETE) {
                     return found;
                 }
@@ -106,7 +106,7 @@ public final class ClientHelloReader {
     }
 
     /** Parses the message if it is complete. */
-    private State message(ByteBuf in) {
+    private State parseMessage(ByteBuf in) {
         byte[] head = gather(in, HANDSHAKE_HEADER_BYTES);
         if (head[0] != CLIENT_HELLO) {
             return State.MALFORMED;

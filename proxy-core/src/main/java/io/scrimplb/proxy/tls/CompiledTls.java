@@ -82,7 +82,7 @@ public final class CompiledTls {
         Map<String, String> tokens = new HashMap<>();
         for (ChallengeSpec challenge : next.challenges()) {
             if (challenge instanceof ChallengeSpec.TlsAlpn alpn) {
-                alpn(alpn, byHost, found);
+                addAlpnChallenge(alpn, byHost, found);
             } else if (challenge instanceof ChallengeSpec.Http http) {
                 String fault = !TOKEN.matcher(http.token()).matches()
                         ? "the token may only contain letters, digits, '-' and '_'"
@@ -99,7 +99,8 @@ public final class CompiledTls {
                 tlsContexts, next, kept, byHost, new CertificateTable(inOrder, byHost, tokens, next.http2()), found);
     }
 
-    private void alpn(ChallengeSpec.TlsAlpn challenge, Map<String, ServerCertificate> byHost, List<SpecProblem> found) {
+    private void addAlpnChallenge(
+            ChallengeSpec.TlsAlpn challenge, Map<String, ServerCertificate> byHost, List<SpecProblem> found) {
         String host = challenge.host();
         String fault = byHost.containsKey(host)
                 ? "this host has more than one challenge; the first one is used"

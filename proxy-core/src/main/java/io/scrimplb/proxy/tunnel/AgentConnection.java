@@ -115,7 +115,7 @@ final class AgentConnection extends TunnelConnection {
     }
 
     @Override
-    void settings(Http2Settings theirs) {}
+    void onSettings(Http2Settings theirs) {}
 
     @Override
     long idlePingMillis() {
@@ -135,7 +135,7 @@ final class AgentConnection extends TunnelConnection {
     }
 
     @Override
-    void head(int streamId, Http2Headers head) {
+    void onHead(int streamId, Http2Headers head) {
         if (streamId <= lastId) {
             return;
         }
@@ -252,7 +252,7 @@ final class AgentConnection extends TunnelConnection {
     private void refuse(int streamId, TunnelConnectError why) {
         WireStream stream = wanted(streamId);
         if (stream != null) {
-            writer.head(streamId, new DefaultHttp2Headers().status(why.status), true);
+            writer.writeHead(streamId, new DefaultHttp2Headers().status(why.status), true);
             stream.close();
         }
     }
@@ -301,7 +301,7 @@ final class AgentConnection extends TunnelConnection {
             abort(stream);
         } else {
             own.begin(stream);
-            writer.head(streamId, new DefaultHttp2Headers().status(CONNECTED), false);
+            writer.writeHead(streamId, new DefaultHttp2Headers().status(CONNECTED), false);
             own.connected();
         }
     }

@@ -77,14 +77,14 @@ final class HubConnection extends TunnelConnection {
      * Opens a stream and asks the backend to connect it to {@code target}. Call this only if {@code hasRoom()} is true.
      */
     void open(TunnelStream stream, TunnelTarget target) {
-        stream.target(target);
+        stream.setTarget(target);
         int id = nextId;
         nextId += 2;
         Http2Headers head = new DefaultHttp2Headers()
                 .method(target.method())
                 .authority(target.authority())
                 .setInt(CLIENT_FIELD, stream.clientNumber());
-        writer.head(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
+        writer.writeHead(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
         stream.begin(add(id));
         if (id >= MANY_STREAMS) {
             goAway();
@@ -98,7 +98,7 @@ final class HubConnection extends TunnelConnection {
             wake();
             for (WireStream stream : streams().values()) {
                 if (stream.owner != null) {
-                    stream.owner.goingAway();
+                    stream.owner.onGoAway();
                 }
             }
         }
@@ -153,7 +153,7 @@ final class HubConnection extends TunnelConnection {
     }
 
     @Override
-    void settings(Http2Settings theirs) {
+    void onSettings(Http2Settings theirs) {
         asked();
         allowedStreams =
                 Math.min(MAX_STREAMS, Objects.requireNonNullElse(theirs.maxConcurrentStreams(), allowedStreams));
@@ -170,7 +170,7 @@ final class HubConnection extends TunnelConnection {
     }
 
     @Override
-    void head(int streamId, Http2Headers head) {
+    void onHead(int streamId, Http2Headers head) {
         WireStream wire = streams().get(streamId);
         TunnelStream stream = wire == null ? null : wire.owner;
         if (wire == null || stream == null || stream.isConnected()) {
@@ -179,7 +179,7 @@ final class HubConnection extends TunnelConnection {
         if (head.status() != null && AgentConnection.CONNECTED.contentEquals(head.status())) {
             stream.connected();
             if (retired) {
-                stream.goingAway();
+                stream.onGoAway();
             }
         } else {
             stream.ended(TunnelConnectError.failureOf(head.status()), true);

@@ -107,7 +107,7 @@ final class HubTunnel {
 
     private void await(TunnelStream stream, TunnelTarget target) {
         waiting.put(stream, target);
-        stream.waits(() -> waiting.remove(stream));
+        stream.markWaiting(() -> waiting.remove(stream));
     }
 
     /** Opens a stream now, or as soon as there is a connection. */

@@ -131,28 +131,28 @@ abstract class TunnelConnection {
             tls.setWrapDataSize(0);
         }
         this.writer = new TunnelWriter(channel);
-        this.reader = new TunnelReader(backend, new Frames(), this::data, this::marked);
+        this.reader = new TunnelReader(backend, new Frames(), this::onData, this::marked);
         channel.pipeline().addLast(new Events());
         this.timer = plan(TICK_MILLIS);
         channel.closeFuture().addListener(closed -> timer.cancel(false));
         if (!backend) {
-            writer.preface();
+            writer.writePreface();
         }
-        writer.settings(own.initialWindowSize(WireStream.INITIAL_WINDOW_BYTES)
+        writer.writeSettings(own.initialWindowSize(WireStream.INITIAL_WINDOW_BYTES)
                 .maxFrameSize(TunnelWriter.MAX_FRAME_BYTES)
                 .maxHeaderListSize(TunnelReader.MAX_CONTROL_BYTES));
-        writer.windowUpdate(0, CONNECTION_WINDOW_BYTES);
+        writer.writeWindowUpdate(0, CONNECTION_WINDOW_BYTES);
         ping();
     }
 
     /** Called when the peer sends SETTINGS. */
-    abstract void settings(Http2Settings theirs);
+    abstract void onSettings(Http2Settings theirs);
 
     /** Called after the peer's ping has been acknowledged. */
     void pinged() {}
 
     /** Called when the peer sends a request or response head. */
-    abstract void head(int streamId, Http2Headers head);
+    abstract void onHead(int streamId, Http2Headers head);
 
     /** Called once for each stream that closes. */
     void streamClosed(WireStream stream) {}
@@ -304,17 +304,17 @@ abstract class TunnelConnection {
      * Handles a DATA frame. If the stream has been reset, we drop the frame without sending an error. Error replies
      * could pile up in memory if the peer never reads them.
      */
-    private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
+    private void onData(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
         receivedBytes += length;
         if (receivedBytes >= CONNECTION_WINDOW_BYTES / 2) {
-            writer.windowUpdate(0, receivedBytes);
+            writer.writeWindowUpdate(0, receivedBytes);
             receivedBytes = 0;
         }
         WireStream stream = streams.get(streamId);
         if (stream == null) {
             return;
         }
-        stream.receives(length);
+        stream.consumeWindow(length);
         TunnelStream owner = stream.owner;
         if (owner == null || !owner.isConnected()) {
             return;
@@ -359,7 +359,7 @@ abstract class TunnelConnection {
         @Override
         public void onHeadersRead(
                 ChannelHandlerContext ctx, int streamId, Http2Headers head, int padding, boolean ends) {
-            head(streamId, head);
+            onHead(streamId, head);
         }
 
         @Override
@@ -372,7 +372,7 @@ abstract class TunnelConnection {
                 boolean exclusive,
                 int padding,
                 boolean ends) {
-            head(streamId, head);
+            onHead(streamId, head);
         }
 
         @Override
@@ -402,7 +402,7 @@ abstract class TunnelConnection {
         public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings theirs) {
             writer.accept(theirs);
             streams.values().forEach(writer::schedule);
-            settings(theirs);
+            onSettings(theirs);
         }
 
         @Override
@@ -450,7 +450,7 @@ abstract class TunnelConnection {
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
             for (TunnelStream stream : withNewBytes) {
-                stream.passOn();
+                stream.deliver();
             }
             withNewBytes.clear();
         }

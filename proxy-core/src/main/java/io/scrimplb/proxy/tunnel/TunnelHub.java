@@ -187,7 +187,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint, boolean udp, long flow) {
         TunnelStream stream = new TunnelStream(channel, loopOr(channel.eventLoop()));
-        stream.flow(flow);
+        stream.setFlow(flow);
         stream.setClientNumber(channel.clientNumber());
         run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
         return stream;

@@ -93,7 +93,7 @@ final class TunnelStream {
         ask(() -> {
             WireStream at = wire;
             if (at != null && !closed) {
-                at.connection.writer.client(at.id, number);
+                at.connection.writer.writeClient(at.id, number);
             }
         });
     }
@@ -157,7 +157,7 @@ final class TunnelStream {
      *
      * @param givenUp runs if the channel closes while the stream is still waiting
      */
-    void waits(Runnable givenUp) {
+    void markWaiting(Runnable givenUp) {
         waited = true;
         abandoned = givenUp;
     }
@@ -177,7 +177,7 @@ final class TunnelStream {
 
     /** Notifies the channel that the given number of buffers have been sent or discarded. */
     void sent(int buffers) {
-        tell(() -> channel.written(buffers));
+        runOnChannel(() -> channel.written(buffers));
     }
 
     /** Returns this stream's destination on the backend. Only used on a load balancer. */
@@ -185,7 +185,7 @@ final class TunnelStream {
         return target;
     }
 
-    void target(TunnelTarget asked) {
+    void setTarget(TunnelTarget asked) {
         target = asked;
     }
 
@@ -194,7 +194,7 @@ final class TunnelStream {
         return flow;
     }
 
-    void flow(long number) {
+    void setFlow(long number) {
         flow = number;
     }
 
@@ -231,11 +231,11 @@ final class TunnelStream {
     /** Called when the endpoint has accepted the connection. */
     void connected() {
         connected = true;
-        tell(channel::connected);
+        runOnChannel(channel::connected);
     }
 
     /**
-     * Buffers a copy of received bytes until {@link #passOn} is called. Returns true if the buffer was empty before.
+     * Buffers a copy of received bytes until {@link #deliver} is called. Returns true if the buffer was empty before.
      */
     boolean received(ByteBuf bytes, int length) {
         ByteQueue waiting = arrived;
@@ -252,10 +252,10 @@ final class TunnelStream {
      * Delivers the received bytes to the channel's event loop. Waking that thread is expensive, so call this once per
      * socket read instead of once per frame.
      */
-    void passOn() {
+    void deliver() {
         ByteQueue bytes = arrived;
         arrived = null;
-        if (bytes != null && (released || !tell(() -> channel.received(bytes)))) {
+        if (bytes != null && (released || !runOnChannel(() -> channel.received(bytes)))) {
             bytes.release();
         }
     }
@@ -265,7 +265,9 @@ final class TunnelStream {
      * loop can free memory, and data that is on its way there is not charged to any client yet.
      */
     void pauseIfBuffersAreFull(ChannelConfig socket) {
-        if (socket.isAutoRead() && channel.areBuffersFull() && tell(() -> ask(() -> socket.setAutoRead(true)))) {
+        if (socket.isAutoRead()
+                && channel.areBuffersFull()
+                && runOnChannel(() -> ask(() -> socket.setAutoRead(true)))) {
             socket.setAutoRead(false);
         }
     }
@@ -275,19 +277,19 @@ final class TunnelStream {
      * bytes are delivered first.
      */
     void marked() {
-        passOn();
-        tell(channel::marked);
+        deliver();
+        runOnChannel(channel::marked);
     }
 
     void inputEnded() {
-        passOn();
+        deliver();
         inputEnded = true;
-        tell(channel::inputEnded);
+        runOnChannel(channel::inputEnded);
     }
 
-    void goingAway() {
+    void onGoAway() {
         if (connected) {
-            tell(() -> channel.pipeline().fireUserEventTriggered(Dialer.Event.GOING_AWAY));
+            runOnChannel(() -> channel.pipeline().fireUserEventTriggered(Dialer.Event.GOING_AWAY));
         }
     }
 
@@ -299,10 +301,10 @@ final class TunnelStream {
      */
     void ended(IOException cause, boolean aborted) {
         if (!closed) {
-            passOn();
+            deliver();
             closed = true;
             IOException failure = inputEnded && connected && !aborted ? null : cause;
-            tell(() -> channel.streamClosed(failure, aborted));
+            runOnChannel(() -> channel.streamClosed(failure, aborted));
         }
     }
 
@@ -318,7 +320,7 @@ final class TunnelStream {
      * Queues a task on the channel's event loop. The task never runs inline, so handlers cannot re-enter the tunnel
      * during an operation.
      */
-    private boolean tell(Runnable task) {
+    private boolean runOnChannel(Runnable task) {
         return Handover.run(tunnels, channel.eventLoop(), task);
     }
 }

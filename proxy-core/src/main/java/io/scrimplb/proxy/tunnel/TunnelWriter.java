@@ -90,24 +90,24 @@ final class TunnelWriter {
         this.pingWrite = channel.newSucceededFuture();
     }
 
-    void preface() {
+    void writePreface() {
         control().writeBytes(Http2CodecUtil.connectionPrefaceBuf());
     }
 
-    void settings(Http2Settings own) {
-        Http2Frames.settings(control(), own);
+    void writeSettings(Http2Settings own) {
+        Http2Frames.writeSettings(control(), own);
     }
 
     /** Applies the peer's settings and acknowledges them. */
     void accept(Http2Settings theirs) {
         firstWindow = Objects.requireNonNullElse(theirs.initialWindowSize(), firstWindow);
         frameBytes = Objects.requireNonNullElse(theirs.maxFrameSize(), frameBytes);
-        Http2Frames.settingsAck(control());
+        Http2Frames.writeSettingsAck(control());
     }
 
-    void head(int streamId, Http2Headers head, boolean ends) {
+    void writeHead(int streamId, Http2Headers head, boolean ends) {
         try {
-            Http2Frames.headers(control(), encoder, streamId, head, ends);
+            Http2Frames.writeHeaders(control(), encoder, streamId, head, ends);
         } catch (Http2Exception e) {
             channel.pipeline().fireExceptionCaught(e);
         }
@@ -123,8 +123,8 @@ final class TunnelWriter {
     }
 
     /** @param streamId the stream, or 0 for the connection-level window */
-    void windowUpdate(int streamId, int bytes) {
-        Http2Frames.windowUpdate(control(), streamId, bytes);
+    void writeWindowUpdate(int streamId, int bytes) {
+        Http2Frames.writeWindowUpdate(control(), streamId, bytes);
     }
 
     /** @param type {@link #RECALL_CREDIT} or {@link #RETURN_CREDIT} */
@@ -132,7 +132,7 @@ final class TunnelWriter {
         Http2Frames.begin(control(), Integer.BYTES, type, 0, streamId).writeInt(bytes);
     }
 
-    void client(int streamId, int client) {
+    void writeClient(int streamId, int client) {
         Http2Frames.begin(control(), Integer.BYTES, CLIENT, 0, streamId).writeInt(client);
     }
 

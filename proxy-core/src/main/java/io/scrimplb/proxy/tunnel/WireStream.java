@@ -154,7 +154,7 @@ final class WireStream {
     }
 
     /** Deducts received bytes from the receive window, and throws if the peer was not allowed to send them. */
-    void receives(int bytes) throws Http2Exception {
+    void consumeWindow(int bytes) throws Http2Exception {
         allowedBytes -= bytes;
         TunnelReader.require(allowedBytes >= 0 && !inputEnded, "more data than the stream's window allows");
         recalled = false;
@@ -189,7 +189,7 @@ final class WireStream {
     private void grantCredit(WindowEstimator estimator) {
         int bytes = estimator.bytes() - estimator.waitingBytes() - allowedBytes;
         if (!closed && bytes >= estimator.updateBytes()) {
-            connection.writer.windowUpdate(id, bytes);
+            connection.writer.writeWindowUpdate(id, bytes);
             allowedBytes += bytes;
         }
     }

@@ -170,7 +170,7 @@ final class Flow {
         route.close(port.isHandedOver());
         port.listener.counters().closed(loop);
         if (cause != null) {
-            upstream.counters().error(loop, cause);
+            upstream.counters().countError(loop, cause);
             if (!cause.isByClient()) {
                 upstream.counters().failed(loop);
             }

@@ -149,21 +149,21 @@ final class FlowRoute implements DatagramLink.Events {
         } else {
             leave();
             begin();
-            next(ErrorCause.NO_ENDPOINT);
+            tryNextEndpoint(ErrorCause.NO_ENDPOINT);
         }
     }
 
     private void begin() {
         InetAddress client = flow.key.client().getAddress();
-        attempt.of(flow.upstream());
-        attempt.from(client, port.listener.version());
+        attempt.setUpstream(flow.upstream());
+        attempt.setOrigin(client, port.listener.version());
         if (flow.upstream().balancer().reads()) {
             attempt.describe(new BalancedSession(client));
         }
     }
 
-    private void next(ErrorCause failure) {
-        Endpoint found = attempt.next();
+    private void tryNextEndpoint(ErrorCause failure) {
+        Endpoint found = attempt.pickNext();
         if (found != null) {
             open(found);
         } else if (!attempt.waitForEndpoint(this::recheck)) {
@@ -179,7 +179,7 @@ final class FlowRoute implements DatagramLink.Events {
         if (attempt.hasWaited()) {
             flow.fail(ErrorCause.NO_ENDPOINT);
         } else if (attempt.recheck(flow.upstream())) {
-            next(ErrorCause.CONNECT_FAILED);
+            tryNextEndpoint(ErrorCause.CONNECT_FAILED);
         }
     }
 
@@ -254,7 +254,7 @@ final class FlowRoute implements DatagramLink.Events {
             spare = null;
         }
         if (TunnelException.isFull(cause)) {
-            port.tunnelIsFull();
+            port.onTunnelFull();
             flow.fail(ErrorCause.OVERLOADED);
             return;
         }
@@ -264,8 +264,8 @@ final class FlowRoute implements DatagramLink.Events {
         if (failing == null || backlog.isEmpty() || port.isHandedOver()) {
             leave();
         } else if (flow.followRoutes()) {
-            attempt.of(flow.upstream());
-            next(ErrorCause.CONNECT_FAILED);
+            attempt.setUpstream(flow.upstream());
+            tryNextEndpoint(ErrorCause.CONNECT_FAILED);
         }
     }
 
@@ -335,7 +335,7 @@ final class FlowRoute implements DatagramLink.Events {
     private void count(Endpoint at) {
         attempt.reset();
         begin();
-        attempt.first(at);
+        attempt.beginWith(at);
         attempt.openEnded(true);
     }
 

@@ -205,7 +205,7 @@ public final class UdpPort implements DatagramService, Sweepable {
      * Called when the backend behind a tunnel cannot accept more UDP flows. We lower our own limit in response, so that
      * old flows are closed to make room for new ones.
      */
-    void tunnelIsFull() {
+    void onTunnelFull() {
         tunnelRoom = Math.max(FlowTable.MIN_PROBATION, Math.min(tunnelRoom, table.size() / 4 * 3));
     }
 

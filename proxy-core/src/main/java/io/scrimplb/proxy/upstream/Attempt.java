@@ -108,7 +108,7 @@ public final class Attempt {
     }
 
     /** Sets the upstream for subsequent attempts. */
-    public void of(Upstream among) {
+    public void setUpstream(Upstream among) {
         upstream = among;
         outdated = false;
         pick.limit(among.limits().maxInFlight());
@@ -120,9 +120,9 @@ public final class Attempt {
      * @param client the client's address, or null if unknown
      * @param version the version chosen by a parent load balancer, or null if any version may be used
      */
-    public void from(@Nullable InetAddress client, @Nullable String version) {
-        wait.from(client);
-        pick.only(version);
+    public void setOrigin(@Nullable InetAddress client, @Nullable String version) {
+        wait.setClient(client);
+        pick.restrictToVersion(version);
     }
 
     /**
@@ -144,7 +144,7 @@ public final class Attempt {
     }
 
     /**
-     * Queues the request after {@link #next} has found no endpoint.
+     * Queues the request after {@link #pickNext} has found no endpoint.
      *
      * @param wakeUp called when an endpoint may have become available, and at every sweep
      * @return false if waiting would not help or the queue is full
@@ -156,7 +156,7 @@ public final class Attempt {
         boolean held = noteHold();
         boolean entered = wait.enter(upstream, wakeUp);
         if (held && entered) {
-            trials.wanted(upstream);
+            trials.wake(upstream);
         }
         return entered;
     }
@@ -198,13 +198,13 @@ public final class Attempt {
                 && upstream.endpoints().isEmpty()
                 && upstream.queue().expectsRestart(loop.now());
         if (held || restarting || (upstream != null && upstream.balancer().awaitsTakeover(loop.now()))) {
-            wait.held();
+            wait.extendTimeout();
         }
         return held;
     }
 
     /**
-     * Returns whether waiting for an endpoint is worthwhile. Call this after {@link #next} has found no endpoint.
+     * Returns whether waiting for an endpoint is worthwhile. Call this after {@link #pickNext} has found no endpoint.
      *
      * <p>If an endpoint received the request and never answered, the request itself may have caused a crash. Such a
      * request may wait for a different endpoint, but not for the crashed endpoint to restart.
@@ -266,9 +266,9 @@ public final class Attempt {
         if (awaitsWithdrawal) {
             return false;
         }
-        of(now);
+        setUpstream(now);
         pick.keepTried(0);
-        pick.at(loop.now());
+        pick.setTime(loop.now());
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
@@ -296,12 +296,12 @@ public final class Attempt {
      * Picks the next endpoint and begins an attempt. Returns null if no endpoint is left or the retry limit has been
      * reached.
      */
-    public @Nullable Endpoint next() {
+    public @Nullable Endpoint pickNext() {
         Upstream among = upstream;
         if (among == null || !sent.mayGoOn(among, loop.now()) || mustQueue(among)) {
             return null;
         }
-        pick.at(loop.now());
+        pick.setTime(loop.now());
         session = among.balancer().session(pick);
         Endpoint endpoint = pick(among);
         while (endpoint != null && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
@@ -316,7 +316,7 @@ public final class Attempt {
             among.counters().retry(loop.index());
         }
         pick.exclude(endpoint);
-        begun(endpoint);
+        beginAttempt(endpoint);
         return endpoint;
     }
 
@@ -338,13 +338,13 @@ public final class Attempt {
         if (among == null) {
             return false;
         }
-        pick.at(loop.now());
+        pick.setTime(loop.now());
         Endpoint other = among.balancer().pick(pick);
         return other != null && other.fit() && sent.mayGiveUp(among, loop.now());
     }
 
     /** Begins the first attempt with a given endpoint instead of one from the balancer. */
-    public void first(Endpoint endpoint) {
+    public void beginWith(Endpoint endpoint) {
         pick.exclude(endpoint);
         begin(endpoint);
     }
@@ -353,16 +353,16 @@ public final class Attempt {
      * Tries the same endpoint again without using up one of the request's retries. This is for failures that are not
      * the endpoint's fault, such as an idle connection closing just as the request was sent.
      */
-    public void again(Endpoint endpoint) {
+    public void repeatWith(Endpoint endpoint) {
         begin(endpoint);
     }
 
     private void begin(Endpoint endpoint) {
         endpoint.state().attemptBegun();
-        begun(endpoint);
+        beginAttempt(endpoint);
     }
 
-    private void begun(Endpoint endpoint) {
+    private void beginAttempt(Endpoint endpoint) {
         end(Outcome.ABANDONED);
         current = endpoint;
         status = 0;
@@ -404,7 +404,7 @@ public final class Attempt {
         openEnded = true;
         if (isStream && !stream && current != null) {
             stream = true;
-            current.state().streams(1);
+            current.state().addStreams(1);
         }
     }
 
@@ -412,7 +412,7 @@ public final class Attempt {
      * Called periodically to detect long-lived streams, which draining does not wait for. A response or session counts
      * as such a stream if it has no known end and has lasted a few seconds.
      */
-    public void age(long nowNanos) {
+    public void updateAge(long nowNanos) {
         if (openEnded) {
             openEnded(nowNanos - begunNanos >= STREAM_NANOS);
         }
@@ -423,10 +423,10 @@ public final class Attempt {
      *
      * @param askedNanos when the last byte of the request was sent
      */
-    public void waiting(long askedNanos) {
+    public void recordWait(long askedNanos) {
         long waitedNanos = loop.now() - askedNanos;
         if (current != null && upstream != null) {
-            trials.waiting(upstream, current, waitedNanos, loop.now());
+            trials.recordWait(upstream, current, waitedNanos, loop.now());
         }
     }
 
@@ -465,7 +465,7 @@ public final class Attempt {
      */
     public boolean isHostGone(HostSilence silence) {
         if (current != null && silence == HostSilence.NONE) {
-            current.state().health().ejection().busy(loop.now());
+            current.state().health().ejection().markBusy(loop.now());
         } else if (current != null && silence == HostSilence.GONE) {
             learn(current, Outcome.CONNECT_TIMEOUT);
         }
@@ -539,7 +539,7 @@ public final class Attempt {
         endpointExpected |= TunnelException.isMissing(cause) || endpoint.state().retired();
         if (TunnelException.isMissing(cause) && endpoint.state().health().has(EndpointFact.LEAVING)) {
             // The backend announced its shutdown, so it is probably restarting. Wait as long as for a deploy.
-            wait.held();
+            wait.extendTimeout();
         }
         boolean tls = cause instanceof EndpointTlsException;
         boolean busy = cause instanceof ConnectTimeoutException
@@ -602,7 +602,7 @@ public final class Attempt {
         if (endpoint != null) {
             current = null;
             if (stream) {
-                endpoint.state().streams(-1);
+                endpoint.state().addStreams(-1);
             }
             stream = false;
             openEnded = false;

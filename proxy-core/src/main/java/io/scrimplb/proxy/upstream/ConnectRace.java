@@ -38,7 +38,7 @@ public final class ConnectRace {
          * Stores the handle with which this connection attempt can be cancelled. It is harmless to call this after the
          * attempt has finished.
          */
-        public void by(PendingConnection begun) {
+        public void setPending(PendingConnection begun) {
             connecting = begun;
         }
     }

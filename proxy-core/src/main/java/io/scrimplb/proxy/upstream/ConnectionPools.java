@@ -80,7 +80,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         /** Returns the {@link System#nanoTime()} at which the connection became idle, as set by the pool. */
         long idleSinceNanos();
 
-        void idleSinceNanos(long nanos);
+        void setIdleSinceNanos(long nanos);
     }
 
     public ConnectionPools(Loop loop) {
@@ -160,7 +160,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             return false;
         }
         idleCount++;
-        connection.idleSinceNanos(nowNanos);
+        connection.setIdleSinceNanos(nowNanos);
         pool.add(connection);
         return true;
     }

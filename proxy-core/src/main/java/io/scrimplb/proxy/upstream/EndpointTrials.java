@@ -52,7 +52,7 @@ public final class EndpointTrials {
     }
 
     /** Records how long a fully sent request has been waiting for its response. */
-    void waiting(Upstream upstream, Endpoint endpoint, long waitedNanos, long nowNanos) {
+    void recordWait(Upstream upstream, Endpoint endpoint, long waitedNanos, long nowNanos) {
         EndpointState state = endpoint.state();
         if (hasOthers(upstream)
                 && state.health()
@@ -126,7 +126,7 @@ public final class EndpointTrials {
     }
 
     /** Asks for the upstream's sleeping endpoints to be woken, because a request has started waiting for them. */
-    void wanted(Upstream upstream) {
+    void wake(Upstream upstream) {
         for (Endpoint endpoint : upstream.endpoints()) {
             if (endpoint.state().health().askToWake()) {
                 sleeperWanted.accept(endpoint);

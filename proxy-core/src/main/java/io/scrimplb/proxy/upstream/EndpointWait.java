@@ -37,12 +37,12 @@ final class EndpointWait {
     }
 
     /** Sets the client's address. */
-    void from(@Nullable InetAddress address) {
+    void setClient(@Nullable InetAddress address) {
         client = address;
     }
 
     /** Extends the request's queue timeout, because its endpoint is paused, asleep, restarting or being replaced. */
-    void held() {
+    void extendTimeout() {
         held = true;
     }
 

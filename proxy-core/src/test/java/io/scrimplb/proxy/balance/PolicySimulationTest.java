@@ -89,13 +89,13 @@ final class PolicySimulationTest {
     void anEndpointThatJustJoinedGetsMoreAndMoreOfItsShare(BalancePolicy policy) {
         List<Endpoint> endpoints = TestEndpoints.equal(4);
         Endpoint joined = endpoints.get(2);
-        joined.state().slowStart(new SlowStart(0, 100));
+        joined.state().setSlowStart(new SlowStart(0, 100));
         Balancer balancer = Balancer.compile(policy, endpoints, new AtomicInteger(), EndpointTokens.OPEN);
         double[] shares = new double[3];
         for (int i = 0; i < shares.length; i++) {
             for (int request = 0; request < REQUESTS; request++) {
                 Pick pick = new Pick(StableHash.mix(seed + request));
-                pick.at(50 * i);
+                pick.setTime(50 * i);
                 shares[i] += balancer.pick(pick) == joined ? 1.0 / REQUESTS : 0;
             }
         }

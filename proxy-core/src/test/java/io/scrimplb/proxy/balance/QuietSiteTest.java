@@ -24,7 +24,7 @@ final class QuietSiteTest {
         int[] got = new int[2];
         long now = 0;
         for (int i = 0; i < REQUESTS; i++) {
-            pick.at(now);
+            pick.setTime(now);
             int chosen = endpoints.indexOf(balancer.pick(pick));
             long took = (chosen == 0 ? first : second).applyAsInt(got[chosen]++) * MILLI;
             now += took + 5 * MILLI;

@@ -136,7 +136,7 @@ final class ResourceSimulation {
         }
 
         void send() {
-            pick.at(now);
+            pick.setTime(now);
             balancer.read(this, pick);
             Endpoint chosen = balancer.pick(pick);
             chosen.state().attemptBegun();

@@ -134,7 +134,7 @@ final class Simulation {
         }
 
         private void attempt() {
-            pick.at(now);
+            pick.setTime(now);
             Endpoint chosen = balancers.get(loadBalancer).pick(pick);
             if (chosen == null) {
                 failed++;

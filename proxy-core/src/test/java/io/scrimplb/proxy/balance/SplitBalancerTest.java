@@ -130,7 +130,7 @@ class SplitBalancerTest {
         health(old).ejection().ended(Outcome.REFUSED, 0);
         health(old).report(new HealthState.Reported(false, false, false, Hold.NONE));
 
-        pick.at(60 * SECOND);
+        pick.setTime(60 * SECOND);
         assertThat(gate.pick(pick)).isNotSameAs(next);
         assertThat(gate.awaitsTakeover(60 * SECOND)).isTrue();
     }
@@ -141,9 +141,9 @@ class SplitBalancerTest {
         health(old).ejection().ended(Outcome.CONNECT_TIMEOUT, 0);
         pick.exclude(old);
 
-        pick.at(SECOND);
+        pick.setTime(SECOND);
         assertThat(gate.pick(pick)).isNull();
-        pick.at(2 * SECOND);
+        pick.setTime(2 * SECOND);
         assertThat(gate.pick(pick)).isSameAs(next);
     }
 

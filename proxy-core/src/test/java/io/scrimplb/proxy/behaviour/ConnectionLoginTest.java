@@ -186,7 +186,9 @@ class ConnectionLoginTest {
     @EnumSource(names = {"V1", "V2"})
     void aLoginHoldsAtAnEndpointThatIsToldOfItsClients(ProxyProtocol version) throws Exception {
         ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.http(new NtlmApplication()::handle));
-        proxy.start(SpecBuilder.web().told(version, "app", endpoint.address()).route("*", "/", "app"));
+        proxy.start(SpecBuilder.web()
+                .proxyProtocolUpstream(version, "app", endpoint.address())
+                .route("*", "/", "app"));
         RawClient ann = proxy.client();
 
         assertThat(login(ann, "a.test", "ann").text()).isEqualTo("ann");

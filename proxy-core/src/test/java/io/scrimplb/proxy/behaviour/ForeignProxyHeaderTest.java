@@ -48,7 +48,7 @@ class ForeignProxyHeaderTest {
 
     private void startTelling(ProxyProtocol version, int port) {
         SpecBuilder spec = SpecBuilder.web()
-                .told(version, "app", loopback(port))
+                .proxyProtocolUpstream(version, "app", loopback(port))
                 .route("*", "/", "app")
                 .trusted("127.0.0.0/8");
         if (version == ProxyProtocol.V1) {
@@ -58,7 +58,7 @@ class ForeignProxyHeaderTest {
         }
     }
 
-    private String told(String header) throws Exception {
+    private String forwardedHeader(String header) throws Exception {
         RawClient client = proxy.client().send(header);
         return client.get("a.test", "/").text().strip();
     }
@@ -98,9 +98,9 @@ class ForeignProxyHeaderTest {
         for (ProxyProtocol version : new ProxyProtocol[] {ProxyProtocol.V1, ProxyProtocol.V2}) {
             startTelling(version, port);
 
-            assertThat(told(TOLD)).isEqualTo("192.0.2.7/56324 to 198.51.100.1/8443");
-            assertThat(told(TOLD6)).isEqualTo("2001:db8::7/56324 to 2001:db8::1/8443");
-            assertThat(told(""))
+            assertThat(forwardedHeader(TOLD)).isEqualTo("192.0.2.7/56324 to 198.51.100.1/8443");
+            assertThat(forwardedHeader(TOLD6)).isEqualTo("2001:db8::7/56324 to 2001:db8::1/8443");
+            assertThat(forwardedHeader(""))
                     .startsWith("127.0.0.1/")
                     .endsWith(" to 127.0.0.1/" + proxy.web().getPort());
         }
@@ -132,9 +132,9 @@ class ForeignProxyHeaderTest {
         for (ProxyProtocol version : new ProxyProtocol[] {ProxyProtocol.V1, ProxyProtocol.V2}) {
             startTelling(version, port);
 
-            assertThat(told(TOLD)).isEqualTo("192.0.2.7/56324 to 198.51.100.1/8443");
-            assertThat(told(TOLD6)).startsWith("2001:db8:").endsWith("/8443");
-            assertThat(told(""))
+            assertThat(forwardedHeader(TOLD)).isEqualTo("192.0.2.7/56324 to 198.51.100.1/8443");
+            assertThat(forwardedHeader(TOLD6)).startsWith("2001:db8:").endsWith("/8443");
+            assertThat(forwardedHeader(""))
                     .startsWith("127.0.0.1/")
                     .endsWith(" to 127.0.0.1/" + proxy.web().getPort());
         }

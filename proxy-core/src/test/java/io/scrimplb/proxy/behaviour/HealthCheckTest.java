@@ -295,9 +295,10 @@ class HealthCheckTest {
             } else {
                 proxy.swap(checked(CHECK, connection, endpoint.address()));
             }
-            await().until(() -> endpoint.told().size() > 3);
+            await().until(() -> endpoint.receivedHeaders().size() > 3);
 
-            assertThat(endpoint.told()).allMatch(told -> told.startsWith(version.name()) && told.contains("127.0.0.1"));
+            assertThat(endpoint.receivedHeaders())
+                    .allMatch(told -> told.startsWith(version.name()) && told.contains("127.0.0.1"));
             assertThat(unhealthy()).isEmpty();
         }
     }

@@ -259,7 +259,8 @@ class Http2EndpointTest {
 
     @Test
     void eachClientHasAConnectionOfItsOwnWhereItsAddressIsTold() throws Exception {
-        H2Endpoint endpoint = proxy.with(H2Endpoint.told(exchange -> exchange.send(200, exchange.proxyLine())));
+        H2Endpoint endpoint =
+                proxy.with(H2Endpoint.behindProxyHeader(exchange -> exchange.send(200, exchange.proxyLine())));
         proxy.start(SpecBuilder.web()
                 .upstream(
                         "app",

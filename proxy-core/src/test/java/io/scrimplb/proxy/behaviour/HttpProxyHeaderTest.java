@@ -29,10 +29,12 @@ class HttpProxyHeaderTest {
     private final ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.http());
 
     private SpecBuilder spec(ProxyProtocol version) {
-        return SpecBuilder.web().told(version, "app", endpoint.address()).route("*", "/", "app");
+        return SpecBuilder.web()
+                .proxyProtocolUpstream(version, "app", endpoint.address())
+                .route("*", "/", "app");
     }
 
-    private String told(ProxyProtocol version, RawClient client) {
+    private String receivedHeader(ProxyProtocol version, RawClient client) {
         return version + " TCP4 127.0.0.1/" + client.localAddress().getPort() + " to 127.0.0.1/"
                 + proxy.web().getPort();
     }
@@ -51,7 +53,7 @@ class HttpProxyHeaderTest {
             for (int i = 0; i < 3; i++) {
                 for (RawClient client : new RawClient[] {one, two}) {
                     RawResponse response = client.get("a.test", "/");
-                    assertThat(response.text()).isEqualTo(told(version, client));
+                    assertThat(response.text()).isEqualTo(receivedHeader(version, client));
                     assertThat(response.head().lists("Connection", "close"))
                             .as("the client's connection ends")
                             .isFalse();
@@ -68,7 +70,7 @@ class HttpProxyHeaderTest {
         client.send("POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100000\r\n\r\n");
         client.send("x".repeat(100_000));
 
-        assertThat(client.response().text()).isEqualTo(told(ProxyProtocol.V2, client));
+        assertThat(client.response().text()).isEqualTo(receivedHeader(ProxyProtocol.V2, client));
     }
 
     @Test
@@ -88,8 +90,9 @@ class HttpProxyHeaderTest {
         RawClient client = proxy.client();
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
 
-        proxy.swap(
-                SpecBuilder.web().told(ProxyProtocol.V1, "app", both.address()).route("*", "/", "app"));
+        proxy.swap(SpecBuilder.web()
+                .proxyProtocolUpstream(ProxyProtocol.V1, "app", both.address())
+                .route("*", "/", "app"));
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
         proxy.swap(SpecBuilder.webTo(both.address()));
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
@@ -104,7 +107,7 @@ class HttpProxyHeaderTest {
     void whatATrustedPeerToldIsToldOnAndTheNextEndpointIsToldTooWhenOneRefuses(ProxyProtocol version) throws Exception {
         RefusingAddress refusing = proxy.with(RefusingAddress.open());
         proxy.start(SpecBuilder.web()
-                .told(version, "app", refusing.address(), endpoint.address())
+                .proxyProtocolUpstream(version, "app", refusing.address(), endpoint.address())
                 .route("*", "/", "app")
                 .trusted("127.0.0.0/8"));
 
@@ -128,13 +131,13 @@ class HttpProxyHeaderTest {
             in.transferTo(socket.getOutputStream());
         }));
         proxy.start(SpecBuilder.web()
-                .told(ProxyProtocol.V1, "app", upgrading.address())
+                .proxyProtocolUpstream(ProxyProtocol.V1, "app", upgrading.address())
                 .route("*", "/", "app"));
         RawClient client = proxy.client();
         client.head("GET / HTTP/1.1", "Host: a.test", "Connection: Upgrade", "Upgrade: echo");
 
         assertThat(client.responseHead().status()).isEqualTo(101);
-        String told = told(ProxyProtocol.V1, client);
+        String told = receivedHeader(ProxyProtocol.V1, client);
         assertThat(client.exactText(told.length())).isEqualTo(told);
         client.send("ping");
         assertThat(client.exactText(4)).isEqualTo("ping");

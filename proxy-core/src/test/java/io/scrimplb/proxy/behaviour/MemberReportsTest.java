@@ -154,7 +154,7 @@ class MemberReportsTest {
         proxy.start(SpecBuilder.webTo(a.address()));
         proxy.server().close();
 
-        proxy.server().members().remainingWork(member(a.address()), work -> {});
+        proxy.server().members().countRemainingWork(member(a.address()), work -> {});
     }
 
     private void report(InetSocketAddress endpoint, MemberReport report) {
@@ -163,7 +163,7 @@ class MemberReportsTest {
 
     private RemainingWork remaining(InetSocketAddress endpoint) throws Exception {
         CompletableFuture<RemainingWork> answer = new CompletableFuture<>();
-        proxy.server().members().remainingWork(member(endpoint), answer::complete);
+        proxy.server().members().countRemainingWork(member(endpoint), answer::complete);
         return answer.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 

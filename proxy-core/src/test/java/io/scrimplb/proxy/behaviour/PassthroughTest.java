@@ -200,7 +200,7 @@ class PassthroughTest {
         for (ProxyProtocol version : new ProxyProtocol[] {ProxyProtocol.V1, ProxyProtocol.V2}) {
             SpecBuilder spec = SpecBuilder.bare()
                     .tls()
-                    .told(version, "app", endpoint.address())
+                    .proxyProtocolUpstream(version, "app", endpoint.address())
                     .passthrough("a.test", "app")
                     .trusted("127.0.0.0/8");
             if (version == ProxyProtocol.V1) {
@@ -214,7 +214,7 @@ class PassthroughTest {
             RawClient plain = proxy.client().send(hello).halfClose();
             assertThat(plain.untilClosed()).isEqualTo(hello);
 
-            List<String> told = endpoint.told();
+            List<String> told = endpoint.receivedHeaders();
             assertThat(told.subList(told.size() - 2, told.size()))
                     .containsExactly(
                             version + " TCP4 192.0.2.7/56324 to 198.51.100.1/8443",

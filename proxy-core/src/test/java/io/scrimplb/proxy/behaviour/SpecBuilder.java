@@ -163,7 +163,7 @@ final class SpecBuilder {
     }
 
     /** Like {@link #upstream(String, InetSocketAddress...)}, with a PROXY header for the endpoints. */
-    SpecBuilder told(ProxyProtocol version, String name, InetSocketAddress... addresses) {
+    SpecBuilder proxyProtocolUpstream(ProxyProtocol version, String name, InetSocketAddress... addresses) {
         return upstream(name, new ConnectionSpec(EndpointProtocol.HTTP, EndpointTlsSpec.DEFAULT, version), addresses);
     }
 

@@ -452,7 +452,7 @@ class StagesAndRespondersTest {
         call.read(data -> {
             if (data.hasRemaining()) {
                 call.write(data);
-                call.whenWritable(() -> echo(call));
+                call.runWhenWritable(() -> echo(call));
             } else {
                 call.end();
             }
@@ -499,7 +499,7 @@ class StagesAndRespondersTest {
         while (call.isWritable()) {
             call.write(ByteBuffer.allocate(1 << 14));
         }
-        call.whenWritable(() -> flood(call));
+        call.runWhenWritable(() -> flood(call));
     }
 
     @Test

@@ -34,8 +34,10 @@ class TcpProxyHeaderTest {
         return proxy.with(RawClient.connect(proxy.address("raw")));
     }
 
-    private SpecBuilder toldTo(ProxyProtocol version, ProxyHeaderEndpoint endpoint) {
-        return SpecBuilder.bare().told(version, "app", endpoint.address()).tcp("raw", "app");
+    private SpecBuilder specFor(ProxyProtocol version, ProxyHeaderEndpoint endpoint) {
+        return SpecBuilder.bare()
+                .proxyProtocolUpstream(version, "app", endpoint.address())
+                .tcp("raw", "app");
     }
 
     private AcceptingSocket greeting() {
@@ -115,16 +117,16 @@ class TcpProxyHeaderTest {
     @EveryTransport
     void anEndpointIsToldOfTheClientBeforeItsFirstByte(Transport transport) throws Exception {
         ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.echo());
-        proxy.on(transport).start(toldTo(ProxyProtocol.V1, endpoint));
+        proxy.on(transport).start(specFor(ProxyProtocol.V1, endpoint));
         RawClient client = connect();
         assertThat(client.send("hello").halfClose().untilClosed()).isEqualTo("hello");
 
-        proxy.swap(toldTo(ProxyProtocol.V2, endpoint));
+        proxy.swap(specFor(ProxyProtocol.V2, endpoint));
         RawClient other = connect();
         assertThat(other.send("hello").halfClose().untilClosed()).isEqualTo("hello");
 
         int local = proxy.address("raw").getPort();
-        assertThat(endpoint.told())
+        assertThat(endpoint.receivedHeaders())
                 .containsExactly(
                         "V1 TCP4 127.0.0.1/" + client.localAddress().getPort() + " to 127.0.0.1/" + local,
                         "V2 TCP4 127.0.0.1/" + other.localAddress().getPort() + " to 127.0.0.1/" + local);
@@ -136,7 +138,7 @@ class TcpProxyHeaderTest {
             names = {"V1", "V2"})
     void whatATrustedPeerToldIsToldOn(ProxyProtocol version) throws Exception {
         ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.echo());
-        proxy.start(toldTo(version, endpoint).trusted(TRUSTED));
+        proxy.start(specFor(version, endpoint).trusted(TRUSTED));
 
         assertThat(connect().send(V1 + "hello").halfClose().untilClosed()).isEqualTo("hello");
         RawClient slow = connect();
@@ -146,7 +148,7 @@ class TcpProxyHeaderTest {
         assertThat(plain.untilClosed()).isEqualTo("hello");
 
         String told = version + " TCP4 192.0.2.7/56324 to 198.51.100.1/8443";
-        assertThat(endpoint.told())
+        assertThat(endpoint.receivedHeaders())
                 .containsExactly(
                         told,
                         told,
@@ -160,11 +162,11 @@ class TcpProxyHeaderTest {
             socket.getOutputStream().write("220 ready\r\n".getBytes(ISO_8859_1));
             in.transferTo(socket.getOutputStream());
         }));
-        proxy.on(transport).start(toldTo(ProxyProtocol.V1, endpoint).trusted(TRUSTED));
+        proxy.on(transport).start(specFor(ProxyProtocol.V1, endpoint).trusted(TRUSTED));
         RawClient client = connect();
 
         assertThat(client.exactText(11)).isEqualTo("220 ready\r\n");
-        assertThat(endpoint.told())
+        assertThat(endpoint.receivedHeaders())
                 .containsExactly("V1 TCP4 127.0.0.1/" + client.localAddress().getPort() + " to 127.0.0.1/"
                         + proxy.address("raw").getPort());
         client.send(V1);
@@ -176,13 +178,13 @@ class TcpProxyHeaderTest {
         ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.echo());
         RefusingAddress refusing = proxy.with(RefusingAddress.open());
         proxy.start(SpecBuilder.bare()
-                .told(ProxyProtocol.V2, "app", refusing.address(), endpoint.address())
+                .proxyProtocolUpstream(ProxyProtocol.V2, "app", refusing.address(), endpoint.address())
                 .tcp("raw", "app"));
 
         for (int i = 0; i < 4; i++) {
             assertThat(connect().send("hello").halfClose().untilClosed()).isEqualTo("hello");
         }
-        assertThat(endpoint.told()).hasSize(4).allMatch(told -> told.startsWith("V2 TCP4 127.0.0.1/"));
+        assertThat(endpoint.receivedHeaders()).hasSize(4).allMatch(told -> told.startsWith("V2 TCP4 127.0.0.1/"));
     }
 
     private long errors(ErrorCause cause) {

@@ -140,14 +140,14 @@ final class TunnelTest {
                         "secure",
                         new ConnectionSpec(EndpointProtocol.HTTPS, tls, ProxyProtocol.NONE),
                         tunnel.announce(secure.address()))
-                .told(ProxyProtocol.V1, "told", tunnel.announce(told.address()))
+                .proxyProtocolUpstream(ProxyProtocol.V1, "told", tunnel.announce(told.address()))
                 .route("secure.test", "/", "secure")
                 .route("told.test", "/", "told"));
         RawClient client = proxy.client();
 
         assertThat(client.get("secure.test", "/").text()).isEqualTo("secure");
         assertThat(client.get("told.test", "/").status()).isEqualTo(200);
-        assertThat(told.told())
+        assertThat(told.receivedHeaders())
                 .anyMatch(line -> line.contains("/" + client.localAddress().getPort() + " "));
     }
 

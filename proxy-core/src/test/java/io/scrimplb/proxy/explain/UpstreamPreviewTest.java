@@ -117,9 +117,9 @@ final class UpstreamPreviewTest {
         int[] got = new int[upstream.endpoints().size()];
         Attempt attempt = new Attempt(loop, new EndpointTrials());
         for (int i = 0; i < REQUESTS; i++) {
-            attempt.of(upstream);
+            attempt.setUpstream(upstream);
             attempt.describe(request);
-            Endpoint chosen = attempt.next();
+            Endpoint chosen = attempt.pickNext();
             if (chosen != null) {
                 got[upstream.endpoints().indexOf(chosen)]++;
             }
@@ -170,7 +170,7 @@ final class UpstreamPreviewTest {
         busy.state().responseTime().observe(2 * MILLI, false, now);
         slow.state().responseTime().observe(20 * MILLI, false, now);
         suspected.state().health().configure(HealthInputs.member(true, false));
-        fresh.state().slowStart(new SlowStart(now, TimeUnit.HOURS.toNanos(1)));
+        fresh.state().setSlowStart(new SlowStart(now, TimeUnit.HOURS.toNanos(1)));
         QueueSpec limits = new QueueSpec(4, 10, Duration.ofSeconds(1));
 
         assertTrue(upstream(policy, limits, busy, quick, slow, suspected, fresh, full));

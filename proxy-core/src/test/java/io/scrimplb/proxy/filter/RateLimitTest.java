@@ -23,7 +23,7 @@ final class RateLimitTest {
     private RateLimit shared(int requests, Duration per, int burst) {
         RateLimit limit = rates.newLimit("blog", new RateLimitSpec(requests, per, burst, ""));
         rates.use(List.of(limit));
-        rates.others(1);
+        rates.setPeerCount(1);
         return limit;
     }
 
@@ -81,7 +81,7 @@ final class RateLimitTest {
     @Test
     void aLoadBalancerThatIsAloneNotesNothing() {
         RateLimit limit = shared(10, HOUR, 10);
-        rates.others(0);
+        rates.setPeerCount(0);
 
         assertThat(passing(limit, CLIENT)).isEqualTo(10);
         assertThat(rates.report()).isEmpty();

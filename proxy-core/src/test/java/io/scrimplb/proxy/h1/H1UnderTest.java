@@ -201,7 +201,7 @@ final class H1UnderTest {
     /** Reads a chunked body. */
     Outcome chunked(List<byte[]> pieces, boolean keepFraming, boolean passTrailers) {
         MessageBody body = new MessageBody();
-        body.chunked(keepFraming, passTrailers, false);
+        body.expectChunked(keepFraming, passTrailers, false);
         ByteBuf out = allocator.heapBuffer();
         int consumed = 0;
         try {

@@ -12,7 +12,7 @@ class AbuseGuardTest {
 
     private void ping(int count) throws Http2Exception {
         for (int i = 0; i < count; i++) {
-            guard.frame(8, Http2FrameTypes.PING, 0, 0);
+            guard.countFrame(8, Http2FrameTypes.PING, 0, 0);
         }
     }
 
@@ -37,8 +37,8 @@ class AbuseGuardTest {
         assertThatCode(() -> {
                     for (int i = 0; i < 100 * AbuseGuard.USELESS_FRAMES; i++) {
                         guard.sent(1);
-                        guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
-                        guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+                        guard.countFrame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+                        guard.countFrame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
                         guard.forwarded();
                     }
                 })

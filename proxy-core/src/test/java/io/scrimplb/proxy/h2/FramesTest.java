@@ -27,7 +27,7 @@ class FramesTest {
         final List<String> frames = new ArrayList<>();
 
         @Override
-        public void frame(int size, byte type, int flags, int streamId) {
+        public void onFrame(int size, byte type, int flags, int streamId) {
             frames.add("told " + size + " " + type + " " + flags + " " + streamId);
         }
 
@@ -205,18 +205,18 @@ class FramesTest {
     void framesThatCarryNothingAreCountedAndThoseThatCarrySomethingAreNot() throws Http2Exception {
         AbuseGuard guard = new AbuseGuard(0);
         for (int i = 0; i < 100_000; i++) {
-            guard.frame(1, Http2FrameTypes.DATA, 0, 0);
-            guard.frame(0, Http2FrameTypes.DATA, 1, 0);
-            guard.frame(10, Http2FrameTypes.HEADERS, 4, 0);
+            guard.countFrame(1, Http2FrameTypes.DATA, 0, 0);
+            guard.countFrame(0, Http2FrameTypes.DATA, 1, 0);
+            guard.countFrame(10, Http2FrameTypes.HEADERS, 4, 0);
         }
         for (byte type : new byte[] {
             Http2FrameTypes.DATA, Http2FrameTypes.PING, Http2FrameTypes.PRIORITY, Http2FrameTypes.WINDOW_UPDATE, 77
         }) {
             AbuseGuard flooded = new AbuseGuard(0);
             for (int i = 0; i < AbuseGuard.USELESS_FRAMES; i++) {
-                flooded.frame(0, type, 0, 0);
+                flooded.countFrame(0, type, 0, 0);
             }
-            assertThatThrownBy(() -> flooded.frame(0, type, 0, 0))
+            assertThatThrownBy(() -> flooded.countFrame(0, type, 0, 0))
                     .as("type " + type)
                     .isInstanceOf(Http2Exception.class);
         }
@@ -227,8 +227,8 @@ class FramesTest {
         AbuseGuard guard = new AbuseGuard(0);
         for (int i = 0; i < 100_000; i++) {
             guard.sent(2 * AbuseGuard.BYTES_PER_FRAME);
-            guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
-            guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+            guard.countFrame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
+            guard.countFrame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
         }
     }
 

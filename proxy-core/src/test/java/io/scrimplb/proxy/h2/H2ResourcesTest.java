@@ -45,13 +45,13 @@ final class H2ResourcesTest {
             Counting failing = new Counting(h2, true);
             Counting other = new Counting(h2, false);
             loop.executor().execute(() -> {
-                h2.dirty(failing);
-                h2.dirty(other);
+                h2.scheduleFlush(failing);
+                h2.scheduleFlush(other);
             });
             assertThat(failing.aborted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                     .isTrue();
             for (int turn = 0; turn < 3; turn++) {
-                loop.executor().submit(() -> h2.dirty(other)).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+                loop.executor().submit(() -> h2.scheduleFlush(other)).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             }
 
             assertThat(other.flushed.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))

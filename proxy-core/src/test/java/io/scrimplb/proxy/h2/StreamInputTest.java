@@ -23,7 +23,7 @@ final class StreamInputTest {
     private final TestConnection connection = new TestConnection(TestConnection.resources(loop)) {
         /** The test flushes nothing. */
         @Override
-        public void dirty() {}
+        public void markDirty() {}
 
         @Override
         long now() {

@@ -23,7 +23,7 @@ final class StreamOutputTest {
     private final TestConnection connection = new TestConnection(TestConnection.resources(loop)) {
         /** The test flushes nothing. */
         @Override
-        public void dirty() {}
+        public void markDirty() {}
 
         @Override
         public void dataWritten(int streamId, int bytes) {
@@ -54,7 +54,7 @@ final class StreamOutputTest {
     @Test
     void aPartThatLeavesBitByBitMovesButHoldsItsMemoryToTheEnd() throws Http2Exception {
         int size = Http2CodecUtil.DEFAULT_WINDOW_SIZE + 2;
-        first.data(Unpooled.buffer().writeZero(size), true);
+        first.writeData(Unpooled.buffer().writeZero(size), true);
         channel.flush();
 
         widenByOneByte();
@@ -75,7 +75,7 @@ final class StreamOutputTest {
 
     @Test
     void aPartThatAnotherStreamOvertakesDoesNotHoldTheBufferThatItWasReadInto() throws Http2Exception {
-        first.data(Unpooled.buffer().writeZero(Http2CodecUtil.DEFAULT_WINDOW_SIZE + PART_BYTES), true);
+        first.writeData(Unpooled.buffer().writeZero(Http2CodecUtil.DEFAULT_WINDOW_SIZE + PART_BYTES), true);
         ByteBuf read = Unpooled.directBuffer(READ_BUFFER_BYTES).writeZero(READ_BUFFER_BYTES);
         // A WINDOW_UPDATE for the connection came, and the waiting data of the first stream has not been sent yet.
         codec.connection()
@@ -83,7 +83,7 @@ final class StreamOutputTest {
                 .flowController()
                 .incrementWindowSize(codec.connection().connectionStream(), PART_BYTES);
 
-        second.data(read.readRetainedSlice(PART_BYTES), true);
+        second.writeData(read.readRetainedSlice(PART_BYTES), true);
 
         assertThat(second.isSent()).isFalse();
         assertThat(read.refCnt()).isEqualTo(1);

@@ -27,13 +27,13 @@ class TestConnection extends H2Connection<H2Stream> {
     }
 
     @Override
-    void headers(int streamId, FieldSection fields, boolean endsStream) {}
+    void onHeaders(int streamId, FieldSection fields, boolean endsStream) {}
 
     @Override
     void resetByPeer(H2Stream stream, long errorCode) {}
 
     @Override
-    void settings() {}
+    void onSettings() {}
 
     @Override
     void streamClosed() {}
@@ -42,7 +42,7 @@ class TestConnection extends H2Connection<H2Stream> {
     public void sent(int bytes) {}
 
     @Override
-    public void connectionError(Http2Exception fault, boolean expected) {
+    public void onConnectionError(Http2Exception fault, boolean expected) {
         throw new IllegalStateException(fault);
     }
 

@@ -19,7 +19,7 @@ class ConnectionIdsTest {
             Unpooled.wrappedBuffer(new byte[ids.maxTokenLength()]).clear();
 
     private ByteBuf retry(InetSocketAddress client) {
-        ids.reading(client.getAddress());
+        ids.setSender(client.getAddress());
         ids.writeToken(token.clear(), firstId, client);
         return Unpooled.wrappedBuffer(ids.newId(ByteBuffer.allocate(0), firstId.nioBuffer(), ConnectionIds.LENGTH));
     }

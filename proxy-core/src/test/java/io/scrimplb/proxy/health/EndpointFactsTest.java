@@ -51,7 +51,7 @@ final class EndpointFactsTest {
     @Test
     void aMembersReportStartsOneCheckASecondAndSilenceEndsSessionsLate() {
         AtomicInteger checks = new AtomicInteger();
-        health.checker(new EndpointHealth.Checker() {
+        health.setChecker(new EndpointHealth.Checker() {
             @Override
             public void resume() {}
 

@@ -19,7 +19,7 @@ final class StallDetectorTest {
             if (stall.waiting(i * SWEEP, usualNanos, now)) {
                 questions++;
                 if (works) {
-                    stall.works(now);
+                    stall.markResponsive(now);
                     stall.endWatch();
                 }
             }

@@ -60,7 +60,7 @@ public final class H2Endpoint implements AutoCloseable {
     }
 
     /** Expects a PROXY protocol line at the start of each connection; see {@link H2EndpointExchange#proxyLine}. */
-    public static H2Endpoint told(Handler handler) {
+    public static H2Endpoint behindProxyHeader(Handler handler) {
         return new H2Endpoint(handler, 0, true);
     }
 

@@ -72,7 +72,7 @@ public final class ProxyHeaderEndpoint implements AutoCloseable {
     }
 
     /** The content of each connection's header, in order. */
-    public List<String> told() {
+    public List<String> receivedHeaders() {
         return List.copyOf(told);
     }
 

@@ -84,7 +84,7 @@ final class RecentTrafficTest {
     @Test
     void errorsOfAnApplicationAreRecentByCause() {
         ApplicationCounters application = new ApplicationCounters("app", 1);
-        application.error(0, ErrorCause.RESPONSE_CUT);
+        application.countError(0, ErrorCause.RESPONSE_CUT);
 
         assertThat(application.recentErrors(ErrorCause.RESPONSE_CUT, System.nanoTime()))
                 .isEqualTo(1);

@@ -59,7 +59,7 @@ class TunnelAgentTest {
             TunnelTarget target = new TunnelTarget(0, i < CANCELLED ? 1 : 2);
             Http2Headers head =
                     new DefaultHttp2Headers().method(target.method()).authority(target.authority());
-            Http2Frames.headers(frames, encoder, streamId, head, false);
+            Http2Frames.writeHeaders(frames, encoder, streamId, head, false);
             if (i < CANCELLED) {
                 Http2Frames.reset(frames, streamId, Http2Error.CANCEL.code());
             }

@@ -80,8 +80,8 @@ final class AttemptTest {
     }
 
     private void waitsFor(Upstream upstream) {
-        attempt.of(upstream);
-        assertThat(attempt.next()).isNull();
+        attempt.setUpstream(upstream);
+        assertThat(attempt.pickNext()).isNull();
         assertThat(attempt.waitForEndpoint(() -> {})).isTrue();
     }
 
@@ -95,7 +95,7 @@ final class AttemptTest {
         one.state().attemptEnded();
 
         assertThat(attempt.recheck(upstream)).isTrue();
-        assertThat(attempt.next()).isSameAs(one);
+        assertThat(attempt.pickNext()).isSameAs(one);
     }
 
     @Test
@@ -121,7 +121,7 @@ final class AttemptTest {
         one.state().attemptEnded();
 
         assertThat(attempt.recheck(upstream)).isTrue();
-        assertThat(attempt.next()).isSameAs(one);
+        assertThat(attempt.pickNext()).isSameAs(one);
     }
 
     @Test
@@ -135,7 +135,7 @@ final class AttemptTest {
         // Another event loop is quicker.
         one.state().attemptBegun();
 
-        assertThat(attempt.next()).isNull();
+        assertThat(attempt.pickNext()).isNull();
         assertThat(attempt.waitForEndpoint(() -> {})).isTrue();
 
         assertThat(attempt.hasWaited()).isTrue();
@@ -155,8 +155,8 @@ final class AttemptTest {
     @Test
     void whenNoEndpointAcceptsConnectionsARequestOpensOnlyAFew() {
         long slow = Duration.ofSeconds(1).toNanos();
-        attempt.of(upstream(queue, one, other));
-        Endpoint first = attempt.next();
+        attempt.setUpstream(upstream(queue, one, other));
+        Endpoint first = attempt.pickNext();
         assertThat(first).isNotNull();
         Endpoint second = first == one ? other : one;
 
@@ -193,21 +193,21 @@ final class AttemptTest {
     @Test
     void aClientWithASessionWaitsForItsEndpoint() {
         Upstream upstream = upstream(STICKY, queue, one, other);
-        attempt.of(upstream);
-        Endpoint own = attempt.next();
+        attempt.setUpstream(upstream);
+        Endpoint own = attempt.pickNext();
         assertThat(own).isNotNull();
         String cookie = attempt.cookie();
         assertThat(cookie).isNotNull();
         Attempt later = new Attempt(loop, new EndpointTrials());
-        later.of(upstream);
+        later.setUpstream(upstream);
         later.describe(new WithCookie(cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'))));
 
-        assertThat(later.next()).isNull();
+        assertThat(later.pickNext()).isNull();
         assertThat(later.waitForEndpoint(() -> {})).isTrue();
         attempt.end(Outcome.ANSWERED);
 
         assertThat(later.recheck(upstream)).isTrue();
-        assertThat(later.next()).isSameAs(own);
+        assertThat(later.pickNext()).isSameAs(own);
     }
 
     private static Stream<BalancePolicy> withSessions() {
@@ -217,12 +217,12 @@ final class AttemptTest {
     /** Sends a client's first request, which stays in flight. Returns its second one. */
     private Attempt secondRequest(BalancePolicy policy) {
         Upstream upstream = upstream(policy, queue, one, other);
-        attempt.of(upstream);
+        attempt.setUpstream(upstream);
         attempt.describe(new WithCookie(""));
-        attempt.next();
+        attempt.pickNext();
         String cookie = Objects.requireNonNullElse(attempt.cookie(), "=;");
         Attempt later = new Attempt(loop, new EndpointTrials());
-        later.of(upstream);
+        later.setUpstream(upstream);
         later.describe(new WithCookie(cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'))));
         return later;
     }
@@ -234,11 +234,11 @@ final class AttemptTest {
         Endpoint own = Objects.requireNonNull(attempt.endpoint());
         own.state().health().configure(HealthInputs.member(true, false));
         own.state().health().ejection().eject(EjectionReason.SILENT, loop.now());
-        own.state().slowStart(new SlowStart(loop.now(), Duration.ofHours(1).toNanos()));
+        own.state().setSlowStart(new SlowStart(loop.now(), Duration.ofHours(1).toNanos()));
 
-        assertThat(later.next()).as("while it is full").isNull();
+        assertThat(later.pickNext()).as("while it is full").isNull();
         attempt.end(Outcome.ANSWERED);
-        assertThat(later.next()).isSameAs(own);
+        assertThat(later.pickNext()).isSameAs(own);
         assertThat(later.isSlow(own, Duration.ofMillis(1_200).toNanos(), 1))
                 .as("after a lost packet")
                 .isFalse();
@@ -251,6 +251,6 @@ final class AttemptTest {
         Endpoint own = attempt.endpoint();
         attempt.end(Outcome.REFUSED);
 
-        assertThat(later.next()).isNotNull().isNotSameAs(own);
+        assertThat(later.pickNext()).isNotNull().isNotSameAs(own);
     }
 }

@@ -70,7 +70,7 @@ final class Admin {
             throws IOException {
         Path socket = Path.of(URLDecoder.decode(refusal.headers().get(SOCKET_HEADER), StandardCharsets.UTF_8));
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
-        AdminSocket.withShortPath(socket, shortPath -> channel.connect(UnixDomainSocketAddress.of(shortPath)));
+        AdminSocket.useShortPath(socket, shortPath -> channel.connect(UnixDomainSocketAddress.of(shortPath)));
         channel.write(
                 StandardCharsets.ISO_8859_1.encode("GET " + path + " HTTP/1.1\r\nAccept: " + accept + "\r\n\r\n"));
         return new BufferedInputStream(Channels.newInputStream(channel));

@@ -55,7 +55,7 @@ public final class PlacementAnswers implements MembershipEvents {
             return;
         }
         if (inquiry.question() != Inquiry.Question.ADDING && inquiry.question() != Inquiry.Question.SERVING) {
-            control.afterAnnouncements(registry -> release(registry, member, inquiry));
+            control.runAfterAnnouncements(registry -> release(registry, member, inquiry));
             return;
         }
         var unused = control.change(registry -> {

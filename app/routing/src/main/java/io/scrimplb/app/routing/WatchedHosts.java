@@ -152,7 +152,7 @@ public final class WatchedHosts implements AutoCloseable {
             timers.execute(this::startLookup);
             // The lookups are spread over the second, so that one thread suffices while they are quick.
             Duration offset = Duration.ofMillis(Math.floorMod(host.toString().hashCode() * 613L, PAUSE.toMillis()));
-            this.timer = timers.every(offset, PAUSE, this::startLookup);
+            this.timer = timers.repeat(offset, PAUSE, this::startLookup);
         }
 
         private void startLookup() {

@@ -41,7 +41,7 @@ final class RegistryTablesHistoryTest {
         Worker worker = process.worker();
         return change -> worker.submit(() -> {
             boolean changed = change.test(registry);
-            registry.endpointsToCheck().forEach(endpoint -> registry.checked(endpoint, true));
+            registry.takeEndpointsToCheck().forEach(endpoint -> registry.checked(endpoint, true));
             return changed;
         });
     }

@@ -132,11 +132,11 @@ public final class ProxyHeaderParser {
     }
 
     private Verdict takeV2() {
-        if (count == ProxyHeader.V2_FIXED_BYTES && !announced()) {
+        if (count == ProxyHeader.V2_FIXED_BYTES && !parseStart()) {
             return Verdict.MALFORMED;
         }
         if (count == wanted && header == null) {
-            header = addresses();
+            header = parseAddresses();
         }
         return header != null && skipped == 0 ? Verdict.HEADER : Verdict.MORE;
     }
@@ -145,7 +145,7 @@ public final class ProxyHeaderParser {
      * Parses the fixed-size start of a version 2 header and determines how many header bytes to keep. Returns false if
      * the header is malformed.
      */
-    private boolean announced() {
+    private boolean parseStart() {
         int command = kept[12] & 0xff;
         int family = kept[13] & 0xff;
         int length = (kept[14] & 0xff) << 8 | kept[15] & 0xff;
@@ -186,7 +186,7 @@ public final class ProxyHeaderParser {
         };
     }
 
-    private ProxyHeader addresses() {
+    private ProxyHeader parseAddresses() {
         int length = (kept[14] & 0xff) << 8 | kept[15] & 0xff;
         skipped = ProxyHeader.V2_FIXED_BYTES + length - wanted;
         int size = wanted == ProxyHeader.V2_FIXED_BYTES + ProxyHeader.IPV4_BYTES ? 4 : 16;

@@ -51,7 +51,7 @@ public final class LingeringClose extends SweepableHandler {
      * @param stallNanos the timeout for a client that stops reading
      * @param mayPause given the nanoseconds waited, returns true to extend the timeout; may be null
      */
-    public static void of(
+    public static void start(
             Loop loop, Channel channel, boolean lingers, long stallNanos, @Nullable LongPredicate mayPause) {
         LingeringClose closing = new LingeringClose(loop, channel, lingers, stallNanos, mayPause);
         closing.watch.restart(System.nanoTime());
@@ -198,7 +198,7 @@ public final class LingeringClose extends SweepableHandler {
 
     @Override
     public void sweep(long nowNanos) {
-        long still = watch.still(pendingMark(channel), nowNanos);
+        long still = watch.measureStall(pendingMark(channel), nowNanos);
         if (!flushed && isOverdue(still)) {
             reset(channel);
         } else if (flushed

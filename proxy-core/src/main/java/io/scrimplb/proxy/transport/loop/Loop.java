@@ -241,18 +241,18 @@ public final class Loop {
         // gap, and that element has already been visited.
         for (int i = sweptCount - 1; i >= 0; i--) {
             if (i < sweptCount) {
-                guarded(swept[i], action);
+                runGuarded(swept[i], action);
             }
         }
     }
 
     /** Calls {@code action} on an object and logs any exception. */
-    void guarded(Sweepable sweepable, Consumer<Sweepable> action) {
+    void runGuarded(Sweepable sweepable, Consumer<Sweepable> action) {
         try {
             action.accept(sweepable);
         } catch (RuntimeException e) {
             // Report the failure and carry on, so that the remaining objects are still visited.
-            unexpectedFailure(e);
+            reportUnexpectedFailure(e);
         }
     }
 
@@ -275,7 +275,7 @@ public final class Loop {
         });
     }
 
-    private void unexpectedFailure(Throwable cause) {
+    private void reportUnexpectedFailure(Throwable cause) {
         if (nowNanos - failureLoggedNanos >= LOG_INTERVAL_NANOS) {
             failureLoggedNanos = nowNanos;
             log.error("could not check the deadlines of a connection", cause);
@@ -312,7 +312,7 @@ public final class Loop {
             forEachSweepable(sweepable -> sweepable.sweep(now));
             memory.audit(now);
         } catch (RuntimeException e) {
-            unexpectedFailure(e);
+            reportUnexpectedFailure(e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
         }

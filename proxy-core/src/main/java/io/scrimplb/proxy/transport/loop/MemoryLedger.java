@@ -307,7 +307,7 @@ public final class MemoryLedger {
         for (Sweepable victim : order.choose(area, owed + step(area), nowNanos)) {
             // Closing an earlier connection may already have closed this connection too.
             if (victim.sweepIndex() != Sweepable.NOT_SWEPT) {
-                loop.guarded(victim, holder -> evict(holder, area, nowNanos));
+                loop.runGuarded(victim, holder -> evict(holder, area, nowNanos));
             }
         }
         count();

@@ -42,7 +42,7 @@ public final class SendBuffer {
 
     /** Adds a copy of some bytes. */
     public void put(Channel to, byte[] bytes, int from, int length) {
-        own(to, length);
+        assignTo(to, length);
         if (length <= buffer.writableBytes()) {
             buffer.writeBytes(bytes, from, length);
         } else {
@@ -57,7 +57,7 @@ public final class SendBuffer {
     public void put(Channel to, ByteBuf bytes) {
         int length = bytes.readableBytes();
         if (length <= COPIED_BYTES) {
-            own(to, length);
+            assignTo(to, length);
             buffer.writeBytes(bytes);
             bytes.release();
         } else {
@@ -82,7 +82,7 @@ public final class SendBuffer {
 
     /** Sends {@code bytes} at once, after anything already buffered, and takes ownership of them. */
     public void sendNow(Channel to, ByteBuf bytes) {
-        own(to, 0);
+        assignTo(to, 0);
         if (!direct) {
             owner = null;
             encrypt(to, bytes);
@@ -154,7 +154,7 @@ public final class SendBuffer {
     }
 
     /** Assigns the buffer to a channel, and makes room for {@code length} bytes if possible. */
-    private void own(Channel to, int length) {
+    private void assignTo(Channel to, int length) {
         // Flush any other channel's bytes out of the buffer. Repeat as needed, because a flush runs handlers that may
         // fill the buffer again.
         for (Channel before = owner; before != null && before != to; before = owner) {

@@ -18,15 +18,15 @@ public final class StallTimer {
      * @param seen a number that changes with progress, such as {@link LingeringClose#pendingMark}
      * @return nanoseconds since the last progress
      */
-    public long still(long seen, long nowNanos) {
-        return still(seen, 1, nowNanos);
+    public long measureStall(long seen, long nowNanos) {
+        return measureStall(seen, 1, nowNanos);
     }
 
     /**
      * Returns the nanoseconds since the last progress. Progress means that the counter {@code seen} has changed by at
      * least {@code step}.
      */
-    long still(long seen, long step, long nowNanos) {
+    long measureStall(long seen, long step, long nowNanos) {
         if (Math.abs(seen - mark) >= step) {
             mark = seen;
             sinceNanos = nowNanos;

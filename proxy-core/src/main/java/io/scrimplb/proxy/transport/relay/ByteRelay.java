@@ -216,7 +216,7 @@ public final class ByteRelay implements Sweepable {
             // unnecessary while a load balancer in front of us can still time out and close the connection.
             boolean supervised = idleNanos == Long.MAX_VALUE && clientSide.isInputOpen();
             long allowed = openInputs < 2 && !supervised ? Math.min(idleNanos, HALF_CLOSED_NANOS) : idleNanos;
-            if (watch.still(0, nowNanos) > allowed) {
+            if (watch.measureStall(0, nowNanos) > allowed) {
                 end(Ending.IDLE);
             }
             return;
@@ -224,7 +224,7 @@ public final class ByteRelay implements Sweepable {
         // The relay is closing and only has buffered data left to send. Reset both channels if sending makes no
         // progress for too long.
         long mark = LingeringClose.pendingMark(client) * 31 + LingeringClose.pendingMark(endpoint);
-        long still = watch.still(mark, nowNanos);
+        long still = watch.measureStall(mark, nowNanos);
         if (still > FLUSH_STALL_NANOS) {
             LingeringClose.reset(client);
             LingeringClose.reset(endpoint);
@@ -323,7 +323,7 @@ public final class ByteRelay implements Sweepable {
     }
 
     /** Resumes reading from the opposite side because this side has become writable. */
-    void writable(RelaySide side) {
+    void onWritable(RelaySide side) {
         active = true;
         partner(side).resume();
     }

@@ -189,7 +189,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ctx) {
         if (self.isWritable()) {
-            relay.writable(this);
+            relay.onWritable(this);
         }
     }
 

@@ -22,7 +22,7 @@ public final class Http2Frames {
     }
 
     /** Writes a field section. If it cannot be encoded, {@code out} is left unchanged. */
-    public static void headers(
+    public static void writeHeaders(
             ByteBuf out, Http2HeadersEncoder encoder, int streamId, Http2Headers headers, boolean endStream)
             throws Http2Exception {
         int start = out.writerIndex();
@@ -63,14 +63,14 @@ public final class Http2Frames {
         begin(out, Integer.BYTES, Http2FrameTypes.RST_STREAM, 0, streamId).writeInt((int) errorCode);
     }
 
-    public static void settings(ByteBuf out, Http2Settings settings) {
+    public static void writeSettings(ByteBuf out, Http2Settings settings) {
         begin(out, settings.size() * Http2CodecUtil.SETTING_ENTRY_LENGTH, Http2FrameTypes.SETTINGS, 0, 0);
         for (CharObjectMap.PrimitiveEntry<Long> entry : settings.entries()) {
             out.writeShort(entry.key()).writeInt(entry.value().intValue());
         }
     }
 
-    public static void settingsAck(ByteBuf out) {
+    public static void writeSettingsAck(ByteBuf out) {
         begin(out, 0, Http2FrameTypes.SETTINGS, Http2Flags.ACK, 0);
     }
 
@@ -87,7 +87,7 @@ public final class Http2Frames {
                 .writeBytes(debugData);
     }
 
-    public static void windowUpdate(ByteBuf out, int streamId, int bytes) {
+    public static void writeWindowUpdate(ByteBuf out, int streamId, int bytes) {
         begin(out, Integer.BYTES, Http2FrameTypes.WINDOW_UPDATE, 0, streamId).writeInt(bytes);
     }
 }

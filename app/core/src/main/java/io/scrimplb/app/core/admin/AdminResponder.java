@@ -203,7 +203,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
             int length = Math.min(bytes.length - from, AdminConnection.PIECE_BYTES);
             call.write(ByteBuffer.wrap(bytes, from, length));
             if (from + length < bytes.length) {
-                call.whenWritable(() -> write(call, bytes, from + length));
+                call.runWhenWritable(() -> write(call, bytes, from + length));
             }
         }
     }

@@ -120,7 +120,7 @@ public final class AdminServer implements AutoCloseable {
     public void listen(Path socket) throws IOException {
         ServerBootstrap bootstrap =
                 bootstrap(null, Caller.SOCKET, List::of, null).channel(NioServerDomainSocketChannel.class);
-        AdminSocket.withShortPath(socket, path -> {
+        AdminSocket.useShortPath(socket, path -> {
             ChannelFuture bound = bind(bootstrap, UnixDomainSocketAddress.of(path));
             if (!bound.isSuccess()) {
                 throw new IOException(bound.cause().getMessage(), bound.cause());

@@ -198,23 +198,23 @@ public final class AdminSocket implements AutoCloseable {
     /** Binds or connects a socket. */
     @FunctionalInterface
     public interface Use {
-        void at(Path socket) throws IOException;
+        void accept(Path socket) throws IOException;
     }
 
     /**
      * Calls {@code use} with a socket path that is short enough for the kernel. If the real path is too long, a
      * temporary symbolic link is used.
      */
-    public static void withShortPath(Path socket, Use use) throws IOException {
+    public static void useShortPath(Path socket, Use use) throws IOException {
         Path parent = socket.getParent();
         if (parent == null || socket.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_PATH_BYTES) {
-            use.at(socket);
+            use.accept(socket);
             return;
         }
         Path temporary = Files.createTempDirectory("scrimp");
         Path link = temporary.resolve("d");
         try {
-            use.at(Files.createSymbolicLink(link, parent).resolve(socket.getFileName()));
+            use.accept(Files.createSymbolicLink(link, parent).resolve(socket.getFileName()));
         } finally {
             Files.deleteIfExists(link);
             Files.delete(temporary);

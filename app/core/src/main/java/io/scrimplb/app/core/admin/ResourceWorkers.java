@@ -130,11 +130,11 @@ final class ResourceWorkers implements AutoCloseable {
             try {
                 task.work.run();
             } finally {
-                done(name, client, task);
+                finish(name, client, task);
             }
         }
 
-        private synchronized void done(String name, Client client, Task task) {
+        private synchronized void finish(String name, Client client, Task task) {
             requests--;
             bodyBytes -= task.bodyBytes;
             client.bodyBytes -= task.bodyBytes;

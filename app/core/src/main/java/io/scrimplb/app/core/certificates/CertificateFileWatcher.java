@@ -66,7 +66,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
             // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
             // certificates, including those obtained through ACME.
             polls.cancel();
-            polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
+            polls = worker.repeat(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
         }
     }
 
@@ -133,7 +133,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
                 content = CertificateFileContent.read(file);
             } catch (CertificateFileException e) {
                 polled.observe(String.valueOf(e.getMessage()));
-                broken(e, atOnce);
+                reportBroken(e, atOnce);
                 return;
             }
             polled.observe(content.fingerprint());
@@ -141,7 +141,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
                 try {
                     use(content.parse());
                 } catch (CertificateFileException e) {
-                    broken(e, atOnce);
+                    reportBroken(e, atOnce);
                 }
             }
         }
@@ -160,7 +160,7 @@ public final class CertificateFileWatcher implements AutoCloseable {
             usable.notes().forEach(note -> LOG.warn("certificate {}: {}", file.name(), note));
         }
 
-        private void broken(CertificateFileException cause, boolean atOnce) {
+        private void reportBroken(CertificateFileException cause, boolean atOnce) {
             if (!polled.hasChanged() || !(atOnce || polled.isSettled())) {
                 return;
             }

@@ -92,7 +92,7 @@ public final class CertificateRegistry {
         }
     }
 
-    public void challenges(Collection<ChallengeSpec> now) {
+    public void setChallenges(Collection<ChallengeSpec> now) {
         synchronized (lock) {
             List<ChallengeSpec> next = List.copyOf(now);
             if (!next.equals(challenges)) {

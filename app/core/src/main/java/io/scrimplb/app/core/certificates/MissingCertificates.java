@@ -47,7 +47,7 @@ public final class MissingCertificates {
     }
 
     /** Sets the hosts that are served over TLS, and logs the hosts that newly lack a certificate. */
-    public synchronized void hosts(Set<String> now) {
+    public synchronized void setHosts(Set<String> now) {
         hosts = Set.copyOf(now);
         Set<String> before = new HashSet<>(gaps.keySet());
         update();

@@ -148,7 +148,7 @@ public final class AdminClient {
     /** Creates a client for the Unix socket of a process. */
     static AdminClient at(Path socket, TrustedUsers trusted) {
         Connector connector = channel -> {
-            AdminSocket.withShortPath(socket, path -> connect(channel, UnixDomainSocketAddress.of(path)));
+            AdminSocket.useShortPath(socket, path -> connect(channel, UnixDomainSocketAddress.of(path)));
             trusted.check(channel.getOption(ExtendedSocketOptions.SO_PEERCRED).user());
         };
         return new AdminClient(socket.toString(), Kind.SOCKET, connector, "Host: localhost\r\n");

@@ -38,7 +38,7 @@ public record CommandContext(
     private static final String LOGGER = "io.scrimplb.app.Main";
 
     /** Prints a hint to standard error if the output is a terminal. */
-    public void hint(String text) {
+    public void printHint(String text) {
         if (interactive.getAsBoolean()) {
             err.println(text);
         }
@@ -60,7 +60,7 @@ public record CommandContext(
             return loader.load(request);
         } catch (ConfigException failure) {
             LoadedConfig located = loader.loadToLocate(request, failure);
-            hint("scrimp: note: " + failure.problems().get(0));
+            printHint("scrimp: note: " + failure.problems().get(0));
             return located;
         }
     }

@@ -26,7 +26,7 @@ public final class CommandSpecs {
 
     /**
      * Creates a command that has a {@code --help} flag. Add the other options next, and then set the action with {@link
-     * #runs}.
+     * #setAction}.
      *
      * @param description the help text. Only its first line appears in the list of commands
      */
@@ -41,7 +41,7 @@ public final class CommandSpecs {
     }
 
     /** Sets the action of a command, and returns the command. The action returns the exit code. */
-    public static CommandSpec runs(CommandSpec spec, Callable<Integer> action) {
+    public static CommandSpec setAction(CommandSpec spec, Callable<Integer> action) {
         ((Action) spec.userObject()).body = action;
         return spec;
     }
@@ -67,7 +67,7 @@ public final class CommandSpecs {
     public static CommandSpec group(String name, String description, String advice, String... footer) {
         CommandSpec spec = create(name, description, footer);
         spec.usageMessage().synopsisSubcommandLabel("COMMAND");
-        return runs(spec, () -> {
+        return setAction(spec, () -> {
             throw new ParameterException(spec.commandLine(), advice);
         });
     }

@@ -30,7 +30,7 @@ public final class Terminal {
             return Optional.empty();
         }
         Modes modes = () -> stty(saved);
-        atExit(() -> {
+        runAtExit(() -> {
             try {
                 modes.close();
             } catch (IOException e) {
@@ -43,7 +43,7 @@ public final class Terminal {
     }
 
     /** Registers a task to run when the process exits, including on Ctrl-C or a terminal hangup. */
-    public static void atExit(Runnable task) {
+    public static void runAtExit(Runnable task) {
         Runtime.getRuntime().addShutdownHook(new Thread(task, "scrimp-terminal-exit"));
     }
 

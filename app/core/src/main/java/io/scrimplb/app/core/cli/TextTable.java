@@ -27,7 +27,7 @@ public final class TextTable {
      *
      * @throws IllegalArgumentException unless there is one cell for each column
      */
-    public TextTable row(String... cells) {
+    public TextTable addRow(String... cells) {
         if (cells.length != titles.length) {
             throw new IllegalArgumentException(cells.length + " cells for " + titles.length + " columns");
         }

@@ -82,13 +82,13 @@ public final class ClusterSetup {
     public static Map<String, Executor> threads(@Nullable Membership membership) {
         Map<String, Executor> threads = new LinkedHashMap<>();
         if (membership != null) {
-            number(membership.threads(), "cluster thread", threads);
+            addNumbered(membership.threads(), "cluster thread", threads);
         }
         return threads;
     }
 
     /** Adds the threads to the map under the given name, numbered from 1. */
-    public static void number(List<? extends Executor> threads, String name, Map<String, Executor> to) {
+    public static void addNumbered(List<? extends Executor> threads, String name, Map<String, Executor> to) {
         for (int i = 0; i < threads.size(); i++) {
             to.put(name + " " + (i + 1), threads.get(i));
         }

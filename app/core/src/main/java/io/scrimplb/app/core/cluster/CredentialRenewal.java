@@ -74,14 +74,14 @@ public final class CredentialRenewal implements AutoCloseable {
         return new CredentialRenewal(
                 identity,
                 Role.BACKEND,
-                revoked -> identity.credentials().ifPresent(own -> own.revocations(revoked::contains)));
+                revoked -> identity.credentials().ifPresent(own -> own.setRevocationCheck(revoked::contains)));
     }
 
     public void start(Membership joined) {
         cluster = joined;
-        joined.trust().ifPresent(port -> port.onUnknownAuthority(this::unknownAuthority));
+        joined.trust().ifPresent(port -> port.onUnknownAuthority(this::onUnknownAuthority));
         if (identity.token().isPresent()) {
-            joined.whenJoined(() -> worker.every(Duration.ZERO, this::pause, this::renewRegularly));
+            joined.runWhenJoined(() -> worker.repeat(Duration.ZERO, this::pause, this::renewRegularly));
         }
         viewChanged();
     }
@@ -109,7 +109,7 @@ public final class CredentialRenewal implements AutoCloseable {
                         .toList();
     }
 
-    private void unknownAuthority(InetSocketAddress address) {
+    private void onUnknownAuthority(InetSocketAddress address) {
         if (asking.add(address)) {
             worker.execute(() -> {
                 failures = renew(address) ? 0 : failures + 1;

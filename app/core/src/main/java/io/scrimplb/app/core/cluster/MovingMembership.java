@@ -116,7 +116,7 @@ public final class MovingMembership implements Membership {
             String fault = join(place);
             threads.forEach(FollowingThread::repeat);
             if (fault == null) {
-                whenJoined.forEach(current::whenJoined);
+                whenJoined.forEach(current::runWhenJoined);
                 moved.run();
                 return;
             }
@@ -223,10 +223,10 @@ public final class MovingMembership implements Membership {
     }
 
     @Override
-    public void whenJoined(Runnable task) {
+    public void runWhenJoined(Runnable task) {
         Once once = new Once(task);
         whenJoined.add(once);
-        current.whenJoined(once);
+        current.runWhenJoined(once);
     }
 
     @Override
@@ -245,18 +245,18 @@ public final class MovingMembership implements Membership {
     }
 
     @Override
-    public void condition(BackendCondition condition) {
-        current.condition(condition);
+    public void reportCondition(BackendCondition condition) {
+        current.reportCondition(condition);
     }
 
     @Override
-    public void problems(MemberProblems problems) {
-        current.problems(problems);
+    public void reportProblems(MemberProblems problems) {
+        current.reportProblems(problems);
     }
 
     @Override
-    public void progress(String backendId, DrainProgress progress) {
-        current.progress(backendId, progress);
+    public void reportProgress(String backendId, DrainProgress progress) {
+        current.reportProgress(backendId, progress);
     }
 
     @Override

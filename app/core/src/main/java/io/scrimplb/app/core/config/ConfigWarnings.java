@@ -54,7 +54,7 @@ public final class ConfigWarnings {
 
         if (!TlsSchema.hasCertificateFiles(root)
                 && schema.presentSections(Place.CERTIFICATES, root).isEmpty()) {
-            found.unused(root, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
+            found.warnUnused(root, TlsSchema.HTTPS_REDIRECT_PORT, "HTTPS is not used without certificates");
         }
         found.checkUnused(root);
         if (role.equals(Optional.of(Role.BACKEND))) {
@@ -170,7 +170,7 @@ public final class ConfigWarnings {
         }
     }
 
-    private void unused(Values values, Key<?> key, String consequence) {
+    private void warnUnused(Values values, Key<?> key, String consequence) {
         if (values.has(key)) {
             warnings.add(values.path(key) + " has no effect in this version: " + consequence);
         }

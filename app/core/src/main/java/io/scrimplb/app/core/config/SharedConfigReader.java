@@ -138,7 +138,7 @@ public final class SharedConfigReader {
                 // A document of an unknown kind has no parsed settings to remove.
             }
         }
-        text.ifPresent(content -> document(kind, name, content, lineage.stampMillis()));
+        text.ifPresent(content -> readDocument(kind, name, content, lineage.stampMillis()));
     }
 
     /** Returns a placeholder that blocks the routes of an invalid static backend, if those routes are valid. */
@@ -201,7 +201,7 @@ public final class SharedConfigReader {
         return type;
     }
 
-    private void document(String kind, String name, String text, long stampMillis) {
+    private void readDocument(String kind, String name, String text, long stampMillis) {
         ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
         ProblemList found = new ProblemList();
         ObjectType type = typeOf(kind, name, found);

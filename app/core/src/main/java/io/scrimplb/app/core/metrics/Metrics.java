@@ -61,7 +61,7 @@ public final class Metrics implements AutoCloseable {
     }
 
     /** Adds one series of a gauge. */
-    public void gauge(Descriptor metric, Supplier<Number> source, String... labels) {
+    public void addGauge(Descriptor metric, Supplier<Number> source, String... labels) {
         bind(meters -> Gauge.builder(metric.name(), source)
                 .description(metric.help())
                 .tags(labels)
@@ -73,7 +73,7 @@ public final class Metrics implements AutoCloseable {
      *
      * @param source supplies the gauge value for each label value; at most a few hundred entries
      */
-    public void gauges(Descriptor metric, String label, Supplier<Map<String, ? extends Number>> source) {
+    public void addGauges(Descriptor metric, String label, Supplier<Map<String, ? extends Number>> source) {
         bind(meters -> {
             MultiGauge gauge =
                     MultiGauge.builder(metric.name()).description(metric.help()).register(meters);
@@ -86,7 +86,7 @@ public final class Metrics implements AutoCloseable {
     }
 
     /** Adds one series of a counter. The source's value must never decrease. */
-    public void counter(Descriptor metric, Supplier<Number> source, String... labels) {
+    public void addCounter(Descriptor metric, Supplier<Number> source, String... labels) {
         bind(meters -> FunctionCounter.builder(
                         metric.name(), source, count -> count.get().doubleValue())
                 .description(metric.help())
@@ -95,10 +95,10 @@ public final class Metrics implements AutoCloseable {
     }
 
     /** Returns the adder for one series of a counter, registering the series on the first call. */
-    public LongAdder counter(Descriptor metric, String... labels) {
+    public LongAdder addCounter(Descriptor metric, String... labels) {
         return counters.computeIfAbsent(new Series(metric, List.of(labels)), series -> {
             LongAdder count = new LongAdder();
-            counter(metric, count::sum, labels);
+            addCounter(metric, count::sum, labels);
             return count;
         });
     }

@@ -20,21 +20,21 @@ public final class ProcessMetrics {
 
     /** Registers the process metrics that are available on this platform. */
     static void register(Metrics metrics) {
-        metrics.gauge(
+        metrics.addGauge(
                 new Descriptor("process_start_time_seconds", "Start time of the process, in seconds since the epoch."),
                 () -> ManagementFactory.getRuntimeMXBean().getStartTime() / 1e3);
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-            metrics.counter(
+            metrics.addCounter(
                     new Descriptor("process_cpu_seconds_total", "CPU time, user and system."),
                     () -> unix.getProcessCpuTime() / 1e9);
-            metrics.gauge(
+            metrics.addGauge(
                     new Descriptor("process_open_fds", "Open file descriptors."), unix::getOpenFileDescriptorCount);
-            metrics.gauge(
+            metrics.addGauge(
                     new Descriptor("process_max_fds", "Limit of open file descriptors."),
                     unix::getMaxFileDescriptorCount);
         }
         if (residentBytes() > 0) {
-            metrics.gauge(
+            metrics.addGauge(
                     new Descriptor("process_resident_memory_bytes", "Resident memory."), ProcessMetrics::residentBytes);
         }
     }

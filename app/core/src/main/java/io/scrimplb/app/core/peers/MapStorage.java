@@ -126,7 +126,7 @@ public final class MapStorage<V> implements TableStorage<V> {
     private void restore(List<List<V>> lines, Predicate<V> isUsable) {
         mergeIntoMap(lines.stream().flatMap(List::stream).filter(isUsable).toList());
         if (!entries.isEmpty()) {
-            file.holds(text());
+            file.setContentSource(text());
         }
     }
 

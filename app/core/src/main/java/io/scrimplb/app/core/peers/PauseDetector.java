@@ -49,7 +49,7 @@ public final class PauseDetector {
      * Records that the local state was in sync with the peers at the given time. If the last pause had ended by then,
      * the state is no longer stale.
      */
-    public synchronized void caughtUpTo(long timeMillis) {
+    public synchronized void markCaughtUp(long timeMillis) {
         stale = isStale() && timeMillis < wokeAt;
     }
 }

@@ -118,7 +118,7 @@ public final class Roster implements AutoCloseable {
      *
      * @param check the callback, which must not block
      */
-    public synchronized void missesSeed(BooleanSupplier check) {
+    public synchronized void setMissingSeedCheck(BooleanSupplier check) {
         missesSeed = check;
     }
 
@@ -188,7 +188,7 @@ public final class Roster implements AutoCloseable {
         clocksAhead.put(address(from), Duration.ofMillis(message.clockMillis() - clock.millis()));
         message.entries().forEach(this::merge);
         if (message.drainMillis() > 0) {
-            finishes(
+            markFinishing(
                     from.id(),
                     new Finishing(from.name(), address(from), () -> true),
                     Duration.ofMillis(message.drainMillis()));
@@ -199,7 +199,7 @@ public final class Roster implements AutoCloseable {
         publish();
     }
 
-    private void finishes(String id, Finishing process, Duration limit) {
+    private void markFinishing(String id, Finishing process, Duration limit) {
         finishing.put(id, process);
         worker.after(limit, () -> {
             synchronized (this) {
@@ -215,7 +215,7 @@ public final class Roster implements AutoCloseable {
      * @param limit how long the old process may still have requests
      */
     public synchronized void replaced(BooleanSupplier runs, Duration limit) {
-        finishes("", new Finishing("the process before the last replacement", "", runs), limit);
+        markFinishing("", new Finishing("the process before the last replacement", "", runs), limit);
     }
 
     private void merge(Entry entry) {

@@ -300,7 +300,7 @@ final class TableExchange<V> {
     private void updateOfferTimer() {
         boolean needed = !others.isEmpty();
         if (needed && offerTimer == null) {
-            offerTimer = worker.every(definition.timing().interval(), this::repair);
+            offerTimer = worker.repeat(definition.timing().interval(), this::repair);
         } else if (!needed && offerTimer != null) {
             offerTimer.cancel();
             offerTimer = null;
@@ -309,7 +309,7 @@ final class TableExchange<V> {
 
     private void repair() {
         others.stream().filter(peer -> silent.contains(peer.id())).forEach(this::compareWith);
-        withSnapshot(this::offer);
+        useSnapshot(this::offer);
     }
 
     private void offer(TableSnapshot<V> snapshot) {
@@ -330,7 +330,7 @@ final class TableExchange<V> {
      * process has been suspended.
      */
     private void receiveOffer(Member sender, Digest offered) {
-        withSnapshot(local -> {
+        useSnapshot(local -> {
             boolean known = definition.fetch() == TableDefinition.Fetch.NEW_DIFFERENCES
                     ? hasFetched(sender, offered.value())
                     : offered.value() == local.digest();
@@ -349,7 +349,7 @@ final class TableExchange<V> {
      * Reads the table from its storage, and then runs {@code task} with the result on the worker. The worker logs any
      * failure.
      */
-    private void withSnapshot(Consumer<TableSnapshot<V>> task) {
+    private void useSnapshot(Consumer<TableSnapshot<V>> task) {
         CompletableFuture<TableSnapshot<V>> snapshot = storage.read();
         if (snapshot.isDone()) {
             task.accept(snapshot.join());
@@ -375,7 +375,7 @@ final class TableExchange<V> {
             pauses = null;
         } else if (pauses == null) {
             pauses = new PauseDetector(worker::millis);
-            pauseChecks = worker.every(PAUSE_CHECK_INTERVAL, this::checkForPause);
+            pauseChecks = worker.repeat(PAUSE_CHECK_INTERVAL, this::checkForPause);
         }
     }
 
@@ -586,7 +586,7 @@ final class TableExchange<V> {
             // After a pause, the table is up to date only when all peers' entries have been fetched. One peer is not
             // enough, because it may have missed changes too.
             if (detector != null && completed.size() == others.size() && !lacksMajority()) {
-                detector.caughtUpTo(completed.values().stream()
+                detector.markCaughtUp(completed.values().stream()
                         .mapToLong(comparison -> comparison.startMillis)
                         .min()
                         .orElseThrow());

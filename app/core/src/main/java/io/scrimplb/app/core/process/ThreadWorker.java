@@ -82,7 +82,7 @@ final class ThreadWorker implements Worker {
     }
 
     @Override
-    public Scheduled every(Duration first, Duration pause, Runnable task) {
+    public Scheduled repeat(Duration first, Duration pause, Runnable task) {
         Future<?> planned = executor.scheduleWithFixedDelay(
                 () -> failures.run(task), first.toNanos(), pause.toNanos(), NANOSECONDS);
         return () -> planned.cancel(false);

@@ -86,11 +86,11 @@ public interface Worker extends Executor, AutoCloseable {
      * @param first the delay before the first run
      * @param pause the delay between the end of one run and the start of the next; must be positive
      */
-    Scheduled every(Duration first, Duration pause, Runnable task);
+    Scheduled repeat(Duration first, Duration pause, Runnable task);
 
-    /** Like {@link #every(Duration, Duration, Runnable)}, using {@code pause} as the initial delay too. */
-    default Scheduled every(Duration pause, Runnable task) {
-        return every(pause, pause, task);
+    /** Like {@link #repeat(Duration, Duration, Runnable)}, using {@code pause} as the initial delay too. */
+    default Scheduled repeat(Duration pause, Runnable task) {
+        return repeat(pause, pause, task);
     }
 
     /**
@@ -98,12 +98,12 @@ public interface Worker extends Executor, AutoCloseable {
      *
      * @param pause supplies the next delay after each run, even a failed run; must not throw
      */
-    default void every(Duration first, Supplier<Duration> pause, Runnable task) {
+    default void repeat(Duration first, Supplier<Duration> pause, Runnable task) {
         after(first, () -> {
             try {
                 task.run();
             } finally {
-                every(pause.get(), pause, task);
+                repeat(pause.get(), pause, task);
             }
         });
     }

@@ -38,7 +38,7 @@ public final class Operator {
         try (SocketChannel process = SocketChannel.open(StandardProtocolFamily.UNIX);
                 ServerSocketChannel relay =
                         ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
-            AdminSocket.withShortPath(socket, path -> process.connect(UnixDomainSocketAddress.of(path)));
+            AdminSocket.useShortPath(socket, path -> process.connect(UnixDomainSocketAddress.of(path)));
             inBackground(() -> {
                 try (SocketChannel client = relay.accept()) {
                     inBackground(() -> copy(client, process));

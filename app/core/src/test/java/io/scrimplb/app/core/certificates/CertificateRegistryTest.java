@@ -107,8 +107,8 @@ class CertificateRegistryTest {
 
         CertificateSpec issued = certificate("a.test");
         registry.replace(CertificateSource.ACME, List.of(CertificateEntry.of(issued)));
-        registry.challenges(List.of(new ChallengeSpec.Http("token", "content")));
-        registry.challenges(List.of(new ChallengeSpec.Http("token", "content")));
+        registry.setChallenges(List.of(new ChallengeSpec.Http("token", "content")));
+        registry.setChallenges(List.of(new ChallengeSpec.Http("token", "content")));
         assertThat(told).hasSize(3);
         assertThat(told.get(2).challenges()).hasSize(1);
         assertThat(told.get(2).certificates()).containsExactly(issued);

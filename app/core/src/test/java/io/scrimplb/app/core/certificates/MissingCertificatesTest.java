@@ -16,7 +16,7 @@ class MissingCertificatesTest {
     void aHostWithoutACertificateIsAProblemUntilThereIsOne() {
         MissingCertificates gaps = new MissingCertificates(board, () -> false, Clock.systemUTC());
         file("www.example.com", "*.shop.example.com");
-        gaps.hosts(Set.of("www.example.com", "a.shop.example.com", "blog.example.com"));
+        gaps.setHosts(Set.of("www.example.com", "a.shop.example.com", "blog.example.com"));
 
         assertThat(gaps.problems())
                 .singleElement()
@@ -31,12 +31,12 @@ class MissingCertificatesTest {
     @Test
     void withoutFilesOrWithAutomaticCertificatesNothingIsMissing() {
         MissingCertificates manual = new MissingCertificates(board, () -> false, Clock.systemUTC());
-        manual.hosts(Set.of("blog.example.com"));
+        manual.setHosts(Set.of("blog.example.com"));
         assertThat(manual.problems()).isEmpty();
 
         MissingCertificates automatic = new MissingCertificates(board, () -> true, Clock.systemUTC());
         file("www.example.com");
-        automatic.hosts(Set.of("blog.example.com"));
+        automatic.setHosts(Set.of("blog.example.com"));
         assertThat(automatic.problems()).isEmpty();
     }
 

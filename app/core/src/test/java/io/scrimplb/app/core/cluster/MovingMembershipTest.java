@@ -69,7 +69,7 @@ class MovingMembershipTest {
         }
 
         @Override
-        public void whenJoined(Runnable task) {
+        public void runWhenJoined(Runnable task) {
             whenJoined.add(task);
         }
 
@@ -88,13 +88,13 @@ class MovingMembershipTest {
         public void report(String backendId, List<String> problems) {}
 
         @Override
-        public void condition(BackendCondition condition) {}
+        public void reportCondition(BackendCondition condition) {}
 
         @Override
-        public void problems(MemberProblems problems) {}
+        public void reportProblems(MemberProblems problems) {}
 
         @Override
-        public void progress(String backendId, DrainProgress progress) {}
+        public void reportProgress(String backendId, DrainProgress progress) {}
 
         @Override
         public void inquire(String loadBalancerId, Inquiry inquiry) {}
@@ -169,7 +169,7 @@ class MovingMembershipTest {
     void whatWaitsForTheClusterRunsOnceAfterAMove() throws Exception {
         try (MovingMembership membership = membership()) {
             AtomicInteger runs = new AtomicInteger();
-            membership.whenJoined(runs::incrementAndGet);
+            membership.runWhenJoined(runs::incrementAndGet);
             network.countDown();
             assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             second.whenJoined.forEach(Runnable::run);

@@ -15,10 +15,10 @@ class PauseDetectorTest {
         long before = now;
 
         now += PauseDetector.PAUSE_MILLIS;
-        pauses.caughtUpTo(before);
+        pauses.markCaughtUp(before);
         assertThat(pauses.isStale()).isTrue();
 
-        pauses.caughtUpTo(now);
+        pauses.markCaughtUp(now);
         assertThat(pauses.isStale()).isFalse();
     }
 

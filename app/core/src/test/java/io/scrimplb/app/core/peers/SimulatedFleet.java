@@ -232,7 +232,7 @@ public final class SimulatedFleet {
         }
 
         @Override
-        public Scheduled every(Duration first, Duration pause, Runnable task) {
+        public Scheduled repeat(Duration first, Duration pause, Runnable task) {
             AtomicBoolean cancelled = new AtomicBoolean();
             repeat(first, pause, task, cancelled);
             return () -> cancelled.set(true);

@@ -76,7 +76,7 @@ public final class ManualWorker implements Worker {
     }
 
     @Override
-    public Scheduled every(Duration first, Duration pause, Runnable task) {
+    public Scheduled repeat(Duration first, Duration pause, Runnable task) {
         AtomicBoolean cancelled = new AtomicBoolean();
         repeat(first, pause, task, cancelled);
         return () -> cancelled.set(true);

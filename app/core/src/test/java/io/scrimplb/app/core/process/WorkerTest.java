@@ -59,11 +59,11 @@ final class WorkerTest {
         CountDownLatch fixed = new CountDownLatch(3);
         CountDownLatch varying = new CountDownLatch(3);
 
-        worker.every(Duration.ofMillis(1), () -> {
+        worker.repeat(Duration.ofMillis(1), () -> {
             fixed.countDown();
             throw new OutOfMemoryError("in a test");
         });
-        worker.every(Duration.ZERO, () -> Duration.ofMillis(1), () -> {
+        worker.repeat(Duration.ZERO, () -> Duration.ofMillis(1), () -> {
             varying.countDown();
             throw new IllegalStateException("in a test");
         });

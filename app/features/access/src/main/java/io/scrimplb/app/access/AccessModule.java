@@ -76,7 +76,7 @@ public final class AccessModule implements FeatureModule {
                 identity::accepted,
                 () -> Logouts.open(balancer.peers(), balancer.roster(), balancer.files(), Worker.named("logouts")),
                 balancer.metrics(),
-                bans::failedLogin,
+                bans::countFailedLogin,
                 applyAgain));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 public final class AccessMetricSamples implements MetricSamples {
     @Override
     public void addTo(Metrics metrics) {
-        Stream.of("operator", "automatic").forEach(source -> metrics.gauge(Bans.BANS, () -> 1, "source", source));
+        Stream.of("operator", "automatic").forEach(source -> metrics.addGauge(Bans.BANS, () -> 1, "source", source));
         Stream.of("right", "wrong", "too-many", "busy")
-                .forEach(result -> metrics.counter(PasswordChecks.PASSWORD_CHECKS, () -> 1, "result", result));
+                .forEach(result -> metrics.addCounter(PasswordChecks.PASSWORD_CHECKS, () -> 1, "result", result));
     }
 }

@@ -93,7 +93,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         if (service == null && now.ordersCertificates() && context != null && !closed) {
             var made = (AcmeService) factory.apply(now);
             if (replacing) {
-                made.replacesAnother();
+                made.markReplacing();
             }
             made.open(context);
             if (started) {
@@ -103,7 +103,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
         }
         AcmeService running = service;
         if (running != null) {
-            now.ordering().email().ifPresent(running::contact);
+            now.ordering().email().ifPresent(running::setContact);
             synchronized (hostsLock) {
                 certificateHostsChanged(hosts);
             }
@@ -125,7 +125,7 @@ final class AutomaticCertificates implements Feature, BalancerExtension {
             hosts = now;
             AcmeService running = service;
             if (running != null) {
-                running.held(isOn() ? withWildcards(now) : Map.of());
+                running.setHosts(isOn() ? withWildcards(now) : Map.of());
             }
         }
     }

@@ -41,7 +41,7 @@ record CaCommand(CommandContext context) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         BooleanSupplier replace = CommandSpecs.flag(
                 spec, "Discards the root and creates a new one, which every client must trust again", "--replace");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             JsonNode answer = context.loadBalancer(flags)
                     .post(LocalCa.RESOURCE + "?replace=" + replace.getAsBoolean(), Json.object());
             LocalCa.Published root = ProcessApi.bind(answer, LocalCa.Published.class);

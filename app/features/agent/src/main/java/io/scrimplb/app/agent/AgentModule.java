@@ -74,7 +74,7 @@ public final class AgentModule implements FeatureModule {
             var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
             context.addResources(ApplicationResources.of(hosted, Optional.of(documents)));
         }));
-        balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::goodbye));
+        balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::announceDeparture));
         balancer.stopping().after(balancer.proxyShutdown(), hosted.local());
     }
 

@@ -71,7 +71,7 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
     public void start() {
         hosted.tunnels().connect();
         Announcer announcer = hosted.announcer();
-        announcer.everySecond(backend.context()::runChecks);
+        announcer.runEverySecond(backend.context()::runChecks);
         backend.cluster().watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcement().applications().isEmpty() && DockerConfig.of(config).isEmpty()) {
             // This is a normal state: on a new machine, the service starts before its applications are added.

@@ -18,20 +18,20 @@ public final class FleetMetricSamples implements MetricSamples {
     public void addTo(Metrics metrics) {
         Stream.of("answered", "nxdomain", "servfail", "refused", "malformed", "limited")
                 .collect(Collectors.toMap(result -> result, result -> new LongAdder()))
-                .forEach((result, count) -> metrics.counter(DnsService.DNS_QUERIES, count::sum, "result", result));
-        metrics.gauge(DnsService.DNS_ADDRESSES, () -> 1);
+                .forEach((result, count) -> metrics.addCounter(DnsService.DNS_QUERIES, count::sum, "result", result));
+        metrics.addGauge(DnsService.DNS_ADDRESSES, () -> 1);
         OrchestratorFigures.register(
                 metrics,
                 () -> new OrchestratorFigures(
                         true, 1, Map.of("load balancers", new OrchestratorFigures.Machines(3, 2)), Map.of()));
-        metrics.gauge(VirtualIp.VIRTUAL_IP_HELD, () -> 1);
+        metrics.addGauge(VirtualIp.VIRTUAL_IP_HELD, () -> 1);
         for (StoreStatus.Delivery way : StoreStatus.Delivery.values()) {
-            metrics.gauge(
+            metrics.addGauge(
                     PostgresStore.CONFIG_WAY,
                     () -> way == StoreStatus.Delivery.PUSH ? 1 : 0,
                     "way",
                     way.name().toLowerCase(Locale.ROOT));
         }
-        metrics.gauge(PostgresStore.CONFIG_SERIAL, () -> 1);
+        metrics.addGauge(PostgresStore.CONFIG_SERIAL, () -> 1);
     }
 }

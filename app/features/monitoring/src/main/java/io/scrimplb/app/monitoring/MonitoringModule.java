@@ -211,15 +211,15 @@ public final class MonitoringModule implements FeatureModule {
     private static void register(BalancerCore balancer) {
         Metrics metrics = balancer.metrics();
         ProxyEngine proxy = balancer.proxy();
-        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), balancer::label);
+        LoadBalancerMetrics.registerTraffic(metrics, proxy.traffic(), balancer::label);
         metrics.bind(meters -> MachineCollector.register(
                 meters, () -> balancer.routing().registry().members(), balancer.conditions()::hostLoad));
-        LoadBalancerMetrics.memory(metrics, proxy.memory());
-        metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
-        LoadBalancerMetrics.certificates(metrics, balancer.certificates()::status);
-        LoadBalancerMetrics.maintenance(
+        LoadBalancerMetrics.registerMemory(metrics, proxy.memory());
+        metrics.addGauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
+        LoadBalancerMetrics.registerCertificates(metrics, balancer.certificates()::status);
+        LoadBalancerMetrics.registerMaintenance(
                 metrics, () -> balancer.config().shared().closed(Instant.now()));
-        metrics.gauge(LEASES, () -> balancer.routing().registry().leases().size());
+        metrics.addGauge(LEASES, () -> balancer.routing().registry().leases().size());
     }
 
     @Override

@@ -44,12 +44,12 @@ public final class MonitoringMetricSamples implements MetricSamples {
         traffic.endpoints.add(endpoint);
         ApplicationCounters application = new ApplicationCounters("blog", 1);
         for (ErrorCause cause : ErrorCause.values()) {
-            application.error(0, cause);
+            application.countError(0, cause);
         }
         traffic.applications.add(application);
         ListenerCounters listener = new ListenerCounters("443", 1);
         for (HandshakeResult result : HandshakeResult.values()) {
-            listener.handshake(0, result);
+            listener.countHandshake(0, result);
         }
         for (DropReason reason : DropReason.values()) {
             listener.dropped(0, reason);
@@ -61,11 +61,11 @@ public final class MonitoringMetricSamples implements MetricSamples {
         }
         traffic.conditions.add(new UpstreamCondition(
                 "blog", 1, List.of(new UpstreamCondition.OfEndpoint("web-1", endpoint.backend(), 3, facts, false))));
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         CertificateStatus certificate = new CertificateStatus(
                 "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);
-        LoadBalancerMetrics.certificates(metrics, () -> List.of(certificate));
-        LoadBalancerMetrics.maintenance(metrics, () -> List.of("blog"));
+        LoadBalancerMetrics.registerCertificates(metrics, () -> List.of(certificate));
+        LoadBalancerMetrics.registerMaintenance(metrics, () -> List.of("blog"));
         MemberStatus member = new MemberStatus(
                 "1",
                 "web-1",
@@ -77,7 +77,7 @@ public final class MonitoringMetricSamples implements MetricSamples {
                 Claims.UNLIMITED);
         HostLoad load = new HostLoad(0.5, 2, 1, 2, Optional.of(new HostLoad.Traffic(1, 2)));
         metrics.bind(meters -> MachineCollector.register(meters, () -> List.of(member), id -> Optional.of(load)));
-        metrics.gauge(MonitoringModule.LEASES, () -> 1);
-        LoadBalancerMetrics.memory(metrics, new MemoryBudget(1));
+        metrics.addGauge(MonitoringModule.LEASES, () -> 1);
+        LoadBalancerMetrics.registerMemory(metrics, new MemoryBudget(1));
     }
 }

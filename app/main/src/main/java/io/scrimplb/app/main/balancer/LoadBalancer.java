@@ -269,7 +269,7 @@ public final class LoadBalancer implements RunningRole {
     @Override
     public Map<String, Executor> threads() {
         Map<String, Executor> threads = new HashMap<>();
-        ClusterSetup.number(proxy.threads(), "event loop", threads);
+        ClusterSetup.addNumbered(proxy.threads(), "event loop", threads);
         threads.put("the tunnels", proxy.tunnels().thread());
         if (!features.isReleased()) {
             threads.putAll(core.cluster().threads());

@@ -67,7 +67,7 @@ record BackupCommands(CommandContext context) {
                 "FILE",
                 true,
                 "File to write, or - for standard output. An existing file is overwritten only if it is a backup");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             Path archive = Path.of(file.get().orElseThrow());
             LoadedConfig loaded = context.locate(flags);
             List<Path> paths = paths(loaded);
@@ -170,7 +170,7 @@ record BackupCommands(CommandContext context) {
                 CommandSpecs.argument(spec, "FILE", true, "File created by 'scrimp backup', or - for standard input");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only checks the backup, and lists where its files would go", "--dry-run");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             try {
                 Path archive = Path.of(file.get().orElseThrow());
                 Backup backup = archive.equals(STANDARD_STREAM)

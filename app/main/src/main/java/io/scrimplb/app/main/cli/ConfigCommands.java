@@ -33,7 +33,7 @@ record ConfigCommands(CommandContext context) {
                 "Example:  scrimp config validate -c scrimp.json",
                 "Exits with 0 if the configuration is valid, and with 3 otherwise.");
         ConfigFlags flags = new ConfigFlags(spec);
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             Optional<Path> found = context.loader().find(flags.file());
             if (found.isEmpty()) {
                 throw new CommandFailure(
@@ -80,7 +80,7 @@ record ConfigCommands(CommandContext context) {
         OptionSpec query =
                 OptionSpec.builder("--query").hidden(true).type(String.class).build();
         spec.addOption(query);
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             Optional<String> asked = CommandSpecs.value(query);
             LoadedConfig config = context.loader().load(flags.request(asked.map(PackageQuery::roleOf)));
             PrintWriter out = context.out();
@@ -112,7 +112,7 @@ record ConfigCommands(CommandContext context) {
                 "or with the key \"$schema\" of a JSON file.");
         BooleanSupplier applications = CommandSpecs.flag(
                 spec, "Prints the schema for application files instead of the configuration file", "--applications");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             context.out()
                     .println((applications.getAsBoolean()
                                     ? JsonSchema.ofApplications()

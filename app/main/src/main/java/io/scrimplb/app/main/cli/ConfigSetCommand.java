@@ -42,7 +42,7 @@ record ConfigSetCommand(CommandContext context) {
                 .withDocker()
                 .withNoDocker()
                 .withTunnel();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             LoadRequest request = flags.request(Optional.of(parseRole(role.get().orElseThrow())));
             check(request);
             Path file = context.loader()

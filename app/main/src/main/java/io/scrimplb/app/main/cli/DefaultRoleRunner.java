@@ -97,7 +97,7 @@ final class DefaultRoleRunner implements RoleRunner {
         return run(config, Role.BACKEND, (complete, signals) -> {
             Backend backend = Backend.start(
                     complete, Optional.of(complete.config().loadBalancer().tls().statePath()));
-            ServiceManager.ready(System.getenv());
+            ServiceManager.notifyReady(System.getenv());
             signals.await(backend);
         });
     }

@@ -47,7 +47,7 @@ record ExplainCommand(CommandContext context) {
         Supplier<Optional<String>> client =
                 CommandSpecs.option(spec, "ADDRESS", "IP address of the client. Default: 127.0.0.1", "--client");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the JSON response of the admin API", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             String asked = url.get().orElseThrow();
             List<String> lines = CommandSpecs.<List<String>>value(headers).orElse(List.of());
             try {

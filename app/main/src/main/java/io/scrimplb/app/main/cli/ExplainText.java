@@ -34,21 +34,22 @@ final class ExplainText {
             printRequest(request);
             out.println();
         }
-        report.advice().forEach(sentence -> line("advice", sentence));
+        report.advice().forEach(sentence -> printLine("advice", sentence));
     }
 
     private void printRequest(Request request) {
-        line("url", request.url());
-        request.listener().ifPresent(listener -> line("listener", listener.address() + ", " + listener.protocol()));
-        request.certificate().ifPresent(certificate -> line("certificate", describe(certificate)));
+        printLine("url", request.url());
+        request.listener()
+                .ifPresent(listener -> printLine("listener", listener.address() + ", " + listener.protocol()));
+        request.certificate().ifPresent(certificate -> printLine("certificate", describe(certificate)));
         printFilters(request, Owner.LISTENER);
-        request.route().ifPresent(route -> line("route", describe(route)));
+        request.route().ifPresent(route -> printLine("route", describe(route)));
         for (RouteStep other : request.otherRoutes()) {
-            line("", "not " + describe(other) + (other.matches() ? ", less exact" : ", other path"));
+            printLine("", "not " + describe(other) + (other.matches() ? ", less exact" : ", other path"));
         }
         printFilters(request, Owner.APPLICATION);
         request.application().ifPresent(this::printBalancing);
-        line("result", describe(request.result()));
+        printLine("result", describe(request.result()));
     }
 
     private void printFilters(Request request, Owner owner) {
@@ -56,7 +57,7 @@ final class ExplainText {
             // A listener's filters are rarely of interest, so show them only if they stop this request. Always show the
             // application's filters.
             if (filter.of() == owner && (!filter.passes() || owner == Owner.APPLICATION)) {
-                line("filter", filter.name() + " " + filter.effect());
+                printLine("filter", filter.name() + " " + filter.effect());
             }
         }
     }
@@ -80,22 +81,22 @@ final class ExplainText {
     }
 
     private void printBalancing(Balancing balancing) {
-        line("application", balancing.name());
-        line("balance", balancing.balance() + ": " + balancing.choice());
+        printLine("application", balancing.name());
+        printLine("balance", balancing.balance() + ": " + balancing.choice());
         if (balancing.endpoints().isEmpty()) {
-            line("endpoints", "none");
+            printLine("endpoints", "none");
         } else {
             printEndpoints(balancing.endpoints());
         }
         if (balancing.waiting() > 0) {
-            line("waiting", balancing.waiting() + " requests are waiting for an endpoint");
+            printLine("waiting", balancing.waiting() + " requests are waiting for an endpoint");
         }
     }
 
     private void printEndpoints(List<Endpoint> endpoints) {
         TextTable table = new TextTable("ENDPOINT", " WEIGHT", " IN FLIGHT", " SHARE", ratingHeading(endpoints));
         for (Endpoint endpoint : endpoints) {
-            table.row(
+            table.addRow(
                     endpoint.target(),
                     String.valueOf(endpoint.weight()),
                     endpoint.inFlight()
@@ -119,7 +120,7 @@ final class ExplainText {
                         .since()
                         .map(time -> " since " + inSeconds(time))
                         .orElse("");
-                wrapped("    ", objection.condition() + since + ": " + objection.reason());
+                printWrapped("    ", objection.condition() + since + ": " + objection.reason());
             }
         }
     }
@@ -140,12 +141,12 @@ final class ExplainText {
         return time.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    private void line(String name, String text) {
-        wrapped(String.format(Locale.ROOT, "%-" + INDENT + "s", name), text);
+    private void printLine(String name, String text) {
+        printWrapped(String.format(Locale.ROOT, "%-" + INDENT + "s", name), text);
     }
 
     /** Prints text with word wrapping, indenting continuation lines by the width of {@code start}. */
-    private void wrapped(String start, String text) {
+    private void printWrapped(String start, String text) {
         StringBuilder line = new StringBuilder(start);
         boolean empty = true;
         for (String word : text.split(" ")) {

@@ -23,7 +23,7 @@ record HealthcheckCommand(CommandContext context) {
                 "",
                 "Example:  HEALTHCHECK CMD java -jar scrimp-proxy.jar healthcheck");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> check(ProcessSearch.of(context.locate(flags))));
+        return CommandSpecs.setAction(spec, () -> check(ProcessSearch.of(context.locate(flags))));
     }
 
     private int check(ProcessSearch search) {

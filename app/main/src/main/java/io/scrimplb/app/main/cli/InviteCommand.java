@@ -62,7 +62,7 @@ record InviteCommand(CommandContext context) {
                         "Load balancer addresses that the new machine connects to. Default: the advertised addresses",
                         TokenFlags::hosts));
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ObjectNode request = Json.object();
             options.forEach(
                     (field, option) -> CommandSpecs.<String>value(option).ifPresent(text -> request.put(field, text)));
@@ -91,16 +91,16 @@ record InviteCommand(CommandContext context) {
         if (Installation.CURRENT == Installation.IMAGE) {
             context.out().println(forDocker);
         } else {
-            context.hint(forDocker);
+            context.printHint(forDocker);
         }
         context.out().flush();
-        context.hint("\nRun this on the other machine within "
+        context.printHint("\nRun this on the other machine within "
                 + request.path("ttl").asText("1h")
                 + (role == Role.BACKEND ? ", and add its applications: --app blog=8081,blog.example.com" : "")
                 + "\nThat machine must be able to reach " + String.join(" or ", invited.hosts())
                 + "; if it cannot, specify another address with --host.");
         if (role == Role.LOAD_BALANCER) {
-            context.hint("The other machines must also be able to reach its cluster port (9999 by default).");
+            context.printHint("The other machines must also be able to reach its cluster port (9999 by default).");
         }
     }
 }

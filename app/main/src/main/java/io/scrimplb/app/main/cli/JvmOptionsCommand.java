@@ -49,7 +49,7 @@ record JvmOptionsCommand(CommandContext context) {
                         + " archive for this jar and JVM, one is created first, which takes a few seconds",
                 Path::of,
                 "--archive");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             List<String> options = new ArrayList<>(plan(role.getValue(), flags).options());
             if (directory.get().isPresent()) {
                 options.addAll(archive(directory.get().get()));

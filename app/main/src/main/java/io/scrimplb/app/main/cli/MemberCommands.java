@@ -46,7 +46,7 @@ record MemberCommands(CommandContext context) {
                     new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "PATH", "VERSION", "JOINED BY", "ID", "LIMITS");
             for (MachineEntry machine :
                     ProcessApi.bind(answer, MachineEntry.Listing.class).machines()) {
-                table.row(
+                table.addRow(
                         machine.name(),
                         machine.role(),
                         machine.state(),
@@ -70,7 +70,7 @@ record MemberCommands(CommandContext context) {
             TextTable table = new TextTable("ID", "NAME", "KIND", "ROLE", "EXPIRES", "LIMITS");
             for (CredentialResources.Token token :
                     ProcessApi.bind(answer, CredentialResources.Tokens.class).tokens()) {
-                table.row(
+                table.addRow(
                         shortId(token.id()),
                         orDash(token.name()),
                         token.kind(),
@@ -85,7 +85,7 @@ record MemberCommands(CommandContext context) {
     private CommandSpec listing(CommandSpec spec, String resource, Function<JsonNode, TextTable> table) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             JsonNode answer = context.loadBalancer(flags).get(resource);
             if (json.getAsBoolean()) {
                 context.out().println(answer.toPrettyString());
@@ -108,7 +108,7 @@ record MemberCommands(CommandContext context) {
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         Supplier<Optional<String>> name = CommandSpecs.argument(
                 spec, "NAME", true, "A name or an id from 'scrimp members' or 'scrimp token list'");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ProcessApi process = context.loadBalancer(flags);
             JsonNode answer = process.post(
                     "/api/v1/revocations",
@@ -132,7 +132,7 @@ record MemberCommands(CommandContext context) {
                 "secret alone no longer grants access. Exit code 1 means that a connected member",
                 "has not switched to the new secret.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ProcessApi process = context.loadBalancer(flags);
             process.post("/api/v1/secret/rotate", Json.object());
             return awaitRotation(process);

@@ -43,7 +43,7 @@ record RoleCommands(CommandContext context) {
                         "Replaces the load balancer that uses the same state-dir. No connections are lost. If the new process cannot start, the old one keeps running")
                 .build();
         spec.addOption(replace);
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             context.roles().prepare();
             LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.LOAD_BALANCER)));
             context.logWarnings(config);
@@ -74,7 +74,7 @@ record RoleCommands(CommandContext context) {
                 .withNoDocker()
                 .withTunnel()
                 .withAdminAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             context.roles().prepare();
             LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.BACKEND)));
             context.logWarnings(config);
@@ -91,7 +91,7 @@ record RoleCommands(CommandContext context) {
                 "The demo prints a URL to try, explains how to simulate a crash, and sends a few requests."
                         + " It also balances random jobs across three simulated servers with the policy drf."
                         + " Press Ctrl-C to stop.");
-        return CommandSpecs.runs(spec, () -> context.roles().runDemo());
+        return CommandSpecs.setAction(spec, () -> context.roles().runDemo());
     }
 
     private static void logTerms(TlsConfig.Ordering ordering) {

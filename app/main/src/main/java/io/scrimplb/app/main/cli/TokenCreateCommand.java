@@ -132,7 +132,7 @@ final class TokenCreateCommand {
     }
 
     CommandSpec spec() {
-        return CommandSpecs.runs(spec, this::create);
+        return CommandSpecs.setAction(spec, this::create);
     }
 
     /**
@@ -190,7 +190,7 @@ final class TokenCreateCommand {
                     + " the load balancer is running.";
         }
         warn(claims);
-        context.hint((access.isPresent()
+        context.printHint((access.isPresent()
                         ? "It is valid until " + end + " at every load balancer of the cluster. HTTP clients send it as"
                                 + " 'Authorization: Bearer TOKEN'. Commands read it from the 'admin-token' setting or"
                                 + " SCRIMP_ADMIN_TOKEN."

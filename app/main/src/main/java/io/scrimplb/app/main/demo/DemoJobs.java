@@ -52,7 +52,7 @@ final class DemoJobs implements AutoCloseable {
         addServer(leases, url, 8, 2);
         addServer(leases, url, 2, 8);
         addServer(leases, url, 4, 4);
-        worker.every(PAUSE, () -> {
+        worker.repeat(PAUSE, () -> {
             var unused = Worker.callOnce("demo-job", () -> client.send(randomJob(url)));
         });
     }
@@ -87,7 +87,7 @@ final class DemoJobs implements AutoCloseable {
                 "the demo",
                 LeaseService.MAX_LENGTH);
         leases.announce(request).join();
-        worker.every(LeaseService.MAX_LENGTH.dividedBy(2), () -> {
+        worker.repeat(LeaseService.MAX_LENGTH.dividedBy(2), () -> {
             var unused = leases.announce(request);
         });
     }

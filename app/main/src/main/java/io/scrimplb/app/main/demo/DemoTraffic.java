@@ -38,7 +38,7 @@ final class DemoTraffic implements AutoCloseable {
     DemoTraffic(URI url, Consumer<String> narrator) {
         this.request = HttpRequest.newBuilder(url).build();
         this.narrator = narrator;
-        worker.every(PAUSE, this::sendRound);
+        worker.repeat(PAUSE, this::sendRound);
     }
 
     private void sendRound() {

@@ -31,7 +31,7 @@ final class Substitutions {
         static void requestPath(ProxyEngine proxy) {}
 
         @Substitute
-        static void beforeReplacing(boolean tls) {}
+        static void runBeforeReplacing(boolean tls) {}
     }
 
     @TargetClass(Credentials.class)

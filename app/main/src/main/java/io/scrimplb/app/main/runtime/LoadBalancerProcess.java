@@ -114,7 +114,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 before.isPresent() ? replace(config, before.get(), signals) : start(config, HandoverState.NONE, true);
         LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
-            ServiceManager.ready(System.getenv());
+            ServiceManager.notifyReady(System.getenv());
             onStarted.accept(started.status());
             signals.await(started);
         }
@@ -173,7 +173,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 throw failure("only the epoll transport can take over the sockets of a running process"
                         + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
             }
-            WarmUp.beforeReplacing(config.config().loadBalancer().tls().on());
+            WarmUp.runBeforeReplacing(config.config().loadBalancer().tls().on());
             before.awaitHolds(HOLDS, signals::isOver);
             if (signals.isOver()) {
                 before.abort(STOPPED);

@@ -100,7 +100,7 @@ public final class SignalLoop {
      * Marks the start of shutdown, after which the running role (load balancer or backend) can no longer be replaced.
      * Returns that role, for the caller to stop.
      */
-    private synchronized RunningRole last(RunningRole first) {
+    private synchronized RunningRole beginShutdown(RunningRole first) {
         closing = true;
         return Objects.requireNonNullElse(running, first);
     }
@@ -141,7 +141,7 @@ public final class SignalLoop {
                 over = true;
             }
         }
-        RunningRole last = last(role);
+        RunningRole last = beginShutdown(role);
         try {
             last.drain();
         } finally {

@@ -154,7 +154,7 @@ public final class WarmUp implements AutoCloseable {
      * <p>While the replacement is in progress, neither process notices changes to the backends. Running a throwaway
      * load balancer beforehand shortens that period from 5.5 to 0.8 seconds on a busy machine.
      */
-    public static void beforeReplacing(boolean tls) {
+    public static void runBeforeReplacing(boolean tls) {
         LogLevel level = new LogLevel();
         level.set(Level.ERROR, QUIET);
         try (WarmUp warmUp = new WarmUp(tls, REPLACING_TIMEOUT_MILLIS)) {

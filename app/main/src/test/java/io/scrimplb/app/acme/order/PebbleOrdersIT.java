@@ -56,8 +56,8 @@ class PebbleOrdersIT {
             // The authority only reaches the load balancer that does not order.
             cluster.answerHttp(http, second);
 
-            first.service.held(ofOperator(HOST));
-            second.service.held(ofOperator(HOST));
+            first.service.setHosts(ofOperator(HOST));
+            second.service.setHosts(ofOperator(HOST));
 
             await().atMost(HELLO_TIMEOUT).untilAsserted(() -> {
                 assertThat(leaf(first)).as(pebble.log()).isPresent();
@@ -67,10 +67,10 @@ class PebbleOrdersIT {
             await().atMost(HELLO_TIMEOUT).until(() -> third.service.notReady().isEmpty());
             assertThat(leaf(third)).isEqualTo(leaf(first));
             assertThat(first.meters
-                                    .counter(AcmeMetrics.ACME_ORDERS, "result", "issued")
+                                    .addCounter(AcmeMetrics.ACME_ORDERS, "result", "issued")
                                     .doubleValue()
                             + second.meters
-                                    .counter(AcmeMetrics.ACME_ORDERS, "result", "issued")
+                                    .addCounter(AcmeMetrics.ACME_ORDERS, "result", "issued")
                                     .doubleValue())
                     .isEqualTo(1);
             assertThat(second.received).noneMatch(text -> text.contains("PRIVATE KEY"));
@@ -86,8 +86,8 @@ class PebbleOrdersIT {
             LoadBalancer first = cluster.join(settings(pebble, "one", AcmeConfig.Challenge.AUTO, Optional.empty()));
             LoadBalancer second = cluster.join(settings(pebble, "two", AcmeConfig.Challenge.AUTO, Optional.empty()));
             cluster.answerHttp(http, second);
-            first.service.held(ofOperator(HOST));
-            second.service.held(ofOperator(HOST));
+            first.service.setHosts(ofOperator(HOST));
+            second.service.setHosts(ofOperator(HOST));
             await().atMost(HELLO_TIMEOUT).until(() -> leaf(second).isPresent());
             Optional<X509Certificate> old = leaf(second);
             assertThat(second.service.renew(HOST).outcome()).isEqualTo(RenewalReply.Outcome.REFUSED);
@@ -114,8 +114,8 @@ class PebbleOrdersIT {
             LoadBalancer first = cluster.join(settings(pebble, "one", AcmeConfig.Challenge.AUTO, Optional.empty()));
             LoadBalancer second = cluster.join(settings(pebble, "two", AcmeConfig.Challenge.AUTO, Optional.empty()));
             cluster.answerHttp(http, second);
-            first.service.held(ofOperator(HOST));
-            second.service.held(ofOperator(HOST));
+            first.service.setHosts(ofOperator(HOST));
+            second.service.setHosts(ofOperator(HOST));
             await().atMost(HELLO_TIMEOUT).until(() -> pebble.log().contains("Pulled a task"));
 
             cluster.kill(first);
@@ -140,8 +140,8 @@ class PebbleOrdersIT {
                     others.join(settings(pebble, "two", AcmeConfig.Challenge.HTTP_01, Optional.empty()));
             cluster.answerAlpn(tls, loadBalancer);
 
-            loadBalancer.service.held(ofOperator(HOST, "*.wild.test"));
-            hopeless.service.held(ofOperator("nobody.test", "127.9.9.9", "single"));
+            loadBalancer.service.setHosts(ofOperator(HOST, "*.wild.test"));
+            hopeless.service.setHosts(ofOperator("nobody.test", "127.9.9.9", "single"));
 
             await().atMost(HELLO_TIMEOUT).untilAsserted(() -> {
                 assertThat(leaf(loadBalancer))
@@ -158,7 +158,7 @@ class PebbleOrdersIT {
                         .doesNotContain("\n");
             });
             assertThat(hopeless.meters
-                            .counter(AcmeMetrics.ACME_ORDERS, "result", "failed")
+                            .addCounter(AcmeMetrics.ACME_ORDERS, "result", "failed")
                             .doubleValue())
                     .isEqualTo(1);
             assertThat(pebble.log()).doesNotContain("127.9.9.9").doesNotContain("single");
@@ -176,13 +176,13 @@ class PebbleOrdersIT {
             Files.setPosixFilePermissions(hook, PosixFilePermissions.fromString("rwx------"));
             AcmeSettings settings = settings(pebble, "one", AcmeConfig.Challenge.DNS_01, Optional.of(hook));
             LoadBalancer stopped = cluster.join(settings);
-            stopped.service.held(ofOperator(HOST));
+            stopped.service.setHosts(ofOperator(HOST));
             await().atMost(HELLO_TIMEOUT).until(() -> pebble.log().contains("Pulled a task"));
             cluster.kill(stopped);
             await().atMost(HELLO_TIMEOUT).until(() -> pebble.log().contains("set VALID"));
 
             LoadBalancer restarted = others.join(settings);
-            restarted.service.held(ofOperator(HOST));
+            restarted.service.setHosts(ofOperator(HOST));
 
             await().atMost(HELLO_TIMEOUT).until(() -> leaf(restarted).isPresent());
             assertThat(Files.readAllLines(said)).startsWith("present").endsWith("cleanup");
@@ -206,7 +206,7 @@ class PebbleOrdersIT {
             LoadBalancer loadBalancer = cluster.join(settings);
             X509Certificate old = leaf(loadBalancer).orElseThrow();
 
-            loadBalancer.service.held(ofOperator(HOST));
+            loadBalancer.service.setHosts(ofOperator(HOST));
 
             await().atMost(HELLO_TIMEOUT).until(() -> !leaf(loadBalancer).equals(Optional.of(old)));
         }
@@ -222,7 +222,7 @@ class PebbleOrdersIT {
         try (Pebble pebble = pebble(RefusingAddress.portForLater(), RefusingAddress.portForLater())) {
             pebble.root();
             LoadBalancer first = cluster.join(settings(pebble, "one", AcmeConfig.Challenge.DNS_01, Optional.of(hook)));
-            first.service.held(ofOperator(HOST));
+            first.service.setHosts(ofOperator(HOST));
             await().atMost(HELLO_TIMEOUT).until(() -> Files.readString(said).contains("present"));
 
             cluster.kill(first);

@@ -39,7 +39,7 @@ class DrainCommandTest {
 
     private final DrainTracker tracker = new DrainTracker();
     private final ConditionReports reports = new ConditionReports(condition -> {
-        tracker.asked(condition.drain());
+        tracker.setRequest(condition.drain());
         asked = condition.drain();
     });
     private final Map<String, String> environment = new HashMap<>(Map.of("SCRIMP_ADMIN_TOKEN", TOKEN));
@@ -50,7 +50,7 @@ class DrainCommandTest {
 
     @BeforeEach
     void start() throws Exception {
-        reports.announced(List.of("blog", "shop"));
+        reports.setAnnounced(List.of("blog", "shop"));
         tracker.viewChanged(new ClusterView(BACKEND, List.of(LB, BACKEND), Set.of()));
         server = serve(Optional.of(new DrainControl(reports, tracker)));
     }

@@ -46,18 +46,18 @@ class MetricsPageTest {
     /** Adds the metrics of the shared modules, and the {@link MetricSamples} of each feature module. */
     @BeforeEach
     void showEverything() throws Exception {
-        ClusterMetrics.members(metrics, role -> 1);
-        metrics.gauge(AppMetrics.TUNNELS, () -> 1);
+        ClusterMetrics.registerMembers(metrics, role -> 1);
+        metrics.addGauge(AppMetrics.TUNNELS, () -> 1);
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {
                 ClusterMetrics.memberChanged(metrics, role, event);
             }
         }
         for (PushResult result : PushResult.values()) {
-            metrics.counter(AppMetrics.SEED_PUSHES, "provider", "s3", "result", result.label())
+            metrics.addCounter(AppMetrics.SEED_PUSHES, "provider", "s3", "result", result.label())
                     .increment();
         }
-        ClusterMetrics.messages(metrics, () -> new MembershipStats(1, 2, 3, 5, 6));
+        ClusterMetrics.registerMessages(metrics, () -> new MembershipStats(1, 2, 3, 5, 6));
         for (String module : BuiltModules.names()) {
             addSamples(Path.of("features", module, "src/test/java"));
         }

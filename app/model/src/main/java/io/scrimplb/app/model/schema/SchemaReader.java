@@ -84,14 +84,14 @@ public final class SchemaReader {
         Values values = new Values(type.keys(), path, mapping.origin());
         for (Key<?> key : type.keys()) {
             Optional<ConfigNode> written = find(key, mapping, path);
-            written.ifPresent(node -> values.written(key, node));
-            member(key, types.typeOf(key, values), written, values);
+            written.ifPresent(node -> values.recordSource(key, node));
+            readMember(key, types.typeOf(key, values), written, values);
         }
         type.rule().apply(values).ifPresent(fault -> problems.add(mapping.origin(), path, fault));
         return values;
     }
 
-    private void member(Key<?> key, ValueType<?> type, Optional<ConfigNode> written, Values values) {
+    private void readMember(Key<?> key, ValueType<?> type, Optional<ConfigNode> written, Values values) {
         String path = values.path(key);
         if (written.filter(SchemaReader::isNull).isPresent()) {
             // A security setting was left blank, perhaps by a template. Treating it as absent could give everyone

@@ -47,7 +47,7 @@ public final class Values {
     }
 
     /** Records the source node of a key, even if its value is invalid. */
-    void written(Key<?> key, ConfigNode node) {
+    void recordSource(Key<?> key, ConfigNode node) {
         written.put(key, node);
     }
 
@@ -201,7 +201,7 @@ public final class Values {
         Values part = new Values(wanted, path, origin);
         for (Key<?> key : wanted) {
             find(key).ifPresent(value -> part.put(key, value));
-            Optional.ofNullable(written.get(key)).ifPresent(node -> part.written(key, node));
+            Optional.ofNullable(written.get(key)).ifPresent(node -> part.recordSource(key, node));
         }
         return part;
     }

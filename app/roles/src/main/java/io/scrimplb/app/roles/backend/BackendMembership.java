@@ -63,7 +63,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
         context.addListener(this);
         context.addReadinessCheck(() -> count(Role.LOAD_BALANCER) == 0 ? List.of("no load balancer found") : List.of());
         events = context.listeners();
-        ClusterMetrics.members(metrics, this::count);
+        ClusterMetrics.registerMembers(metrics, this::count);
     }
 
     /** A backend needs no state directory, and several backends may share one. */
@@ -82,7 +82,7 @@ public final class BackendMembership implements Feature, MembershipEvents {
                 ClusterSetup.join(identity, Role.BACKEND, ClusterAddress.of(loaded, Role.BACKEND), seeds(), events);
         membership = Optional.of(joined);
         renewal.start(joined);
-        ClusterMetrics.messages(metrics, joined::stats);
+        ClusterMetrics.registerMessages(metrics, joined::stats);
     }
 
     /** Returns the known seeds. Must not be called before {@link #open}. */

@@ -258,7 +258,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         updatePolicy();
         if (hadProblems || !problems.isEmpty()) {
             List<Application> closed = unreadableBackends(next, read.config());
-            var unused = control.change(registry -> registry.unreadableStaticApplications(closed));
+            var unused = control.change(registry -> registry.setUnreadableStaticApplications(closed));
         }
         if (!before.staticBackends().equals(read.config().staticBackends())) {
             staticBackends.useSoon(this::servedBackends);

@@ -171,7 +171,7 @@ public final class BalancerCore {
                 certificates.material());
         registry.setAccepting(false);
         var savedBackends = new SavedBackends(files, mark, clock);
-        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
+        this.conditions = new MemberConditions(proxy.members(), cluster::reportProgress);
         this.healthChecks = new SharedHealthChecks(proxy.healthChecks(), peers);
         var gate = new ClientGate(this::acceptClients, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var uncovered = new MissingCertificates(certificates, this::ordersCertificates, clock);
@@ -203,7 +203,7 @@ public final class BalancerCore {
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
         if (replacing) {
-            readiness.replacesAnother();
+            readiness.markReplacing();
         }
 
         var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));

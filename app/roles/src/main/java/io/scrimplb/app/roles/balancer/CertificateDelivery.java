@@ -24,7 +24,7 @@ final class CertificateDelivery {
 
     /** Replaces the certificates of TLS listeners. Calls must not overlap. */
     void deliver(TlsMaterial material) {
-        control.material(material);
+        control.setTlsMaterial(material);
         // Queue a no-op behind the certificate update. The control loop works in order, so this future completes once
         // the certificates are in use.
         latest = control.change(registry -> false);

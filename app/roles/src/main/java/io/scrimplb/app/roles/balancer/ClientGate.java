@@ -72,14 +72,14 @@ public final class ClientGate implements AutoCloseable {
      */
     void shut() {
         waitingSince = nanoTime.getAsLong();
-        worker.after(Duration.ofNanos(Readiness.SETTLE_NANOS), this::routesKnown);
+        worker.after(Duration.ofNanos(Readiness.SETTLE_NANOS), this::markRoutesKnown);
     }
 
     /**
      * Records that enough routes are known to serve clients, so that startup need not wait for more backends to
      * announce their applications.
      */
-    void routesKnown() {
+    void markRoutesKnown() {
         routesKnown = true;
     }
 

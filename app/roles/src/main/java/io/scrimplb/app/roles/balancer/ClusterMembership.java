@@ -105,7 +105,8 @@ public final class ClusterMembership implements Feature {
                 : configured;
         context.addProblems(identity::problems);
         context.addProblems(this::problems);
-        roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
+        roster.setMissingSeedCheck(
+                () -> membership().flatMap(Membership::whyIsolated).isPresent());
         roster.open();
         context.addProblems(roster::clockProblems);
         context.addListener(peers);
@@ -114,7 +115,7 @@ public final class ClusterMembership implements Feature {
                 view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
         events = context.listeners();
         credentials.onChange(this::openPortIfNeeded);
-        ClusterMetrics.members(metrics, this::count);
+        ClusterMetrics.registerMembers(metrics, this::count);
     }
 
     /** Opens the cluster port, and joins in the background. */
@@ -134,7 +135,7 @@ public final class ClusterMembership implements Feature {
         membership = joined;
         bound = place;
         peers.connect(joined);
-        ClusterMetrics.messages(metrics, joined::stats);
+        ClusterMetrics.registerMessages(metrics, joined::stats);
         InetSocketAddress local = place.bound(joined.view().self().address());
         String host =
                 place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
@@ -191,7 +192,7 @@ public final class ClusterMembership implements Feature {
      */
     void publish() throws StartException {
         publication = Optional.of(SeedPublication.of(loaded, provider(), this::address, metrics));
-        joined().whenJoined(() -> publication.ifPresent(SeedPublication::start));
+        joined().runWhenJoined(() -> publication.ifPresent(SeedPublication::start));
     }
 
     /** @throws IllegalStateException before {@link #open} */
@@ -264,8 +265,8 @@ public final class ClusterMembership implements Feature {
      * Reports this load balancer's in-flight requests to a draining backend. The report also lists unreachable load
      * balancers, which may still be sending requests to the backend.
      */
-    void progress(String backendId, DrainProgress progress) {
-        membership().ifPresent(joined -> joined.progress(backendId, progress.with(roster.unaccounted())));
+    void reportProgress(String backendId, DrainProgress progress) {
+        membership().ifPresent(joined -> joined.reportProgress(backendId, progress.with(roster.unaccounted())));
     }
 
     /** Returns whether any other load balancer is known, including one that is currently missing from the cluster. */

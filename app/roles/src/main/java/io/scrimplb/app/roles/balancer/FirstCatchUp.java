@@ -84,7 +84,7 @@ final class FirstCatchUp implements Feature {
                     () -> waiting && overdue ? control.status().registry().withClosedApplications(problem) : List.of());
             context.addCatchUpCheck(() -> waiting ? List.of(WAITING) : List.of());
             worker.after(USUAL_WAIT, () -> overdue = true);
-            worker.execute(() -> polls = worker.every(POLL, () -> askPeers(context)));
+            worker.execute(() -> polls = worker.repeat(POLL, () -> askPeers(context)));
         }
     }
 

@@ -81,7 +81,7 @@ record ProxyUpdater(
      * on connections. The amount is capped at the heap budget for applications.
      */
     @Override
-    public void heapNeeded(long bytes) {
+    public void heapEstimated(long bytes) {
         proxy.memory().reserveHeap(Math.min(bytes, MemoryPlan.applicationHeapBytes()));
     }
 
@@ -97,7 +97,7 @@ record ProxyUpdater(
 
     @Override
     public void handlesKnown(Map<String, String> handles, Map<String, String> machineNames) {
-        conditions.known(handles);
+        conditions.setHandles(handles);
         labels.setMachineNames(machineNames);
     }
 
@@ -107,9 +107,9 @@ record ProxyUpdater(
     }
 
     @Override
-    public void certificateHosts(Map<String, Claims> hosts) {
+    public void certificateHostsChanged(Map<String, Claims> hosts) {
         extensions.forEach(extension -> extension.certificateHostsChanged(hosts));
-        missingCertificates.hosts(hosts.keySet());
+        missingCertificates.setHosts(hosts.keySet());
     }
 
     @Override
@@ -122,7 +122,7 @@ record ProxyUpdater(
         savedBackends.keep(backends);
         extensions.forEach(BalancerExtension::backendsChanged);
         if (complete) {
-            gate.routesKnown();
+            gate.markRoutesKnown();
         }
     }
 }

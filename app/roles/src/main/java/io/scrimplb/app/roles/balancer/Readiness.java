@@ -90,7 +90,7 @@ public final class Readiness implements MembershipEvents, Feature {
     }
 
     /** Records that this process is taking over from another process. */
-    void replacesAnother() {
+    void markReplacing() {
         replacing = true;
     }
 

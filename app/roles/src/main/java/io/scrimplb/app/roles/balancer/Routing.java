@@ -87,7 +87,7 @@ public final class Routing implements Feature {
         proxy.pauseAccepting();
         gate.shut();
         if (!own.isEmpty() || !saved.isEmpty() || !leased.isEmpty()) {
-            gate.routesKnown();
+            gate.markRoutesKnown();
         }
         control.start(config.policy(), own, saved, leased, certificates.material());
         gate.follow(() -> !frozen && cluster.knowsOthers(), caughtUp, this::applySharedState);

@@ -86,7 +86,7 @@ public final class SeedPublication implements AutoCloseable {
                 provider,
                 own,
                 plan,
-                (type, result) -> metrics.counter(AppMetrics.SEED_PUSHES, "provider", type, "result", result.label())
+                (type, result) -> metrics.addCounter(AppMetrics.SEED_PUSHES, "provider", type, "result", result.label())
                         .increment());
     }
 

@@ -32,7 +32,7 @@ class ClientGateTest {
         knowsOthers = withOthers;
         accepts = false;
         gate.shut();
-        gate.routesKnown();
+        gate.markRoutesKnown();
         gate.follow(() -> knowsOthers, this::arrived, () -> applied);
     }
 

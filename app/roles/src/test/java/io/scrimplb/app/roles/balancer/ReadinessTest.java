@@ -73,7 +73,7 @@ class ReadinessTest {
     @Test
     void aProcessThatReplacesAnotherWaitsLess() {
         serves = false;
-        readiness.replacesAnother();
+        readiness.markReplacing();
         readiness.start();
         nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
         assertWaitsFor("waiting for the backends to announce");
@@ -156,14 +156,14 @@ class ReadinessTest {
 
     @Test
     void aProcessThatReplacesAnotherWaitsLessForAMissedCluster() {
-        readiness.replacesAnother();
+        readiness.markReplacing();
         assertIsolationEndsAfter(Readiness.SETTLE_WHILE_REPLACING_NANOS);
     }
 
     @Test
     void aLateMergeDoesNotLengthenTheWaitOfAProcessThatReplacesAnother() {
         serves = false;
-        readiness.replacesAnother();
+        readiness.markReplacing();
         sees(1);
         readiness.start();
         nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
@@ -174,7 +174,7 @@ class ReadinessTest {
 
     @Test
     void afterALateMergeAProcessThatReplacesAnotherStillWaitsForAllBackends() {
-        readiness.replacesAnother();
+        readiness.markReplacing();
         sees(1);
         readiness.start();
         nanos += 2 * Readiness.SETTLE_NANOS;

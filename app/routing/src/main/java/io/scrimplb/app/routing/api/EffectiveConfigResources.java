@@ -194,9 +194,9 @@ public final class EffectiveConfigResources {
                                 ? ValueOrigin.DEFAULT
                                 : offeredBy(own.source().handle(), name, decided)));
         loaded.get().addInheritedTimeouts(values);
-        maintenance(name, decided, values);
+        addMaintenance(name, decided, values);
         for (EndpointStatus endpoint : application.get().endpoints()) {
-            endpoint(name, endpoint, decided, now.members(), values);
+            addEndpoint(name, endpoint, decided, now.members(), values);
         }
         return json(values);
     }
@@ -210,7 +210,7 @@ public final class EffectiveConfigResources {
         return Reply.json(200, defaults.everydayAccess(definition.application()));
     }
 
-    private static void maintenance(String name, SharedConfig decided, List<EffectiveValue> values) {
+    private static void addMaintenance(String name, SharedConfig decided, List<EffectiveValue> values) {
         decided.application(name).maintenance().ifPresent(maintenance -> {
             ValueOrigin origin = document(name);
             values.add(new EffectiveValue("maintenance.message", maintenance.message(), origin));
@@ -223,7 +223,7 @@ public final class EffectiveConfigResources {
         });
     }
 
-    private void endpoint(
+    private void addEndpoint(
             String application,
             EndpointStatus endpoint,
             SharedConfig decided,

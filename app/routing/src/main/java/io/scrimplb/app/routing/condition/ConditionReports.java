@@ -96,7 +96,7 @@ public final class ConditionReports {
      *
      * @param identities the {@link Application#identity()} of each endpoint, such as {@code blog/8081}
      */
-    public synchronized void announced(Collection<String> identities) {
+    public synchronized void setAnnounced(Collection<String> identities) {
         Set<String> removed = new HashSet<>(known);
         announced = identities.stream().map(Application::nameIn).collect(Collectors.toUnmodifiableSet());
         known = Stream.concat(identities.stream(), announced.stream()).collect(Collectors.toSet());
@@ -112,7 +112,7 @@ public final class ConditionReports {
      * Records whether an application passes this backend's health checks. An application is considered ready until the
      * first call.
      */
-    public synchronized void ready(String application, boolean ready) {
+    public synchronized void setReady(String application, boolean ready) {
         boolean changed = ready ? notReady.remove(application) : notReady.add(application);
         if (changed) {
             send();
@@ -123,7 +123,7 @@ public final class ConditionReports {
      * Sets the applications that are not ready regardless of their health checks, for example because a directory is
      * missing.
      */
-    public synchronized void failing(Set<String> names) {
+    public synchronized void setFailing(Set<String> names) {
         if (!names.equals(failing)) {
             failing = Set.copyOf(names);
             send();

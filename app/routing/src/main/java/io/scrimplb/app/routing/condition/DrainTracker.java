@@ -41,7 +41,7 @@ public final class DrainTracker {
     private Optional<DrainRequest> request = Optional.empty();
 
     /** Records this backend's current drain request, and discards any responses to an earlier request. */
-    public synchronized void asked(Optional<DrainRequest> next) {
+    public synchronized void setRequest(Optional<DrainRequest> next) {
         if (!next.equals(request)) {
             request = next;
             answers.clear();

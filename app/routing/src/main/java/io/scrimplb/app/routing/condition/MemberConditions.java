@@ -127,7 +127,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         // new to have a handle, known() will forward the report later.
         String handle = handles.get(backend.id());
         if (handle != null) {
-            passOn(backend.id(), handle, condition);
+            applyCondition(backend.id(), handle, condition);
         }
     }
 
@@ -221,7 +221,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     }
 
     /** Sets the mapping from member IDs to the names used in the proxy's spec. */
-    public synchronized void known(Map<String, String> next) {
+    public synchronized void setHandles(Map<String, String> next) {
         if (next.equals(handles)) {
             return;
         }
@@ -230,7 +230,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
         conditions.forEach((id, condition) -> {
             String handle = next.get(id);
             if (handle != null && !before.contains(id)) {
-                passOn(id, handle, condition);
+                applyCondition(id, handle, condition);
             }
         });
         endpoints.retain(new HashSet<>(next.values()));
@@ -247,7 +247,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
             Set<String> drained = next.getOrDefault(id, Set.of());
             if (!drained.equals(announcedDrains.getOrDefault(id, Set.of()))) {
                 unreportedDrains.put(id, drained);
-                passOn(id, member.getValue(), conditions.getOrDefault(id, silent()));
+                applyCondition(id, member.getValue(), conditions.getOrDefault(id, silent()));
             }
         }
         announcedDrains = next;
@@ -265,11 +265,11 @@ public final class MemberConditions implements MembershipEvents, Feature {
         if (!applications.equals(overruled)) {
             overruled = Set.copyOf(applications);
             conditions.forEach((id, condition) ->
-                    Optional.ofNullable(handles.get(id)).ifPresent(handle -> passOn(id, handle, condition)));
+                    Optional.ofNullable(handles.get(id)).ifPresent(handle -> applyCondition(id, handle, condition)));
         }
     }
 
-    private void passOn(String id, String handle, BackendCondition condition) {
+    private void applyCondition(String id, String handle, BackendCondition condition) {
         report(id, handle, condition, condition.drain().map(UsageAnswers::holds).orElse(Map.of()));
         answer(id, handle, condition);
     }
@@ -306,7 +306,7 @@ public final class MemberConditions implements MembershipEvents, Feature {
     private void poll(
             String id, String handle, DrainRequest request, int turn, int left, @Nullable DrainProgress last) {
         // Switch to the worker thread, because an event loop must not block on a lock.
-        endpoints.remainingWork(
+        endpoints.countRemainingWork(
                 handle,
                 work -> worker.execute(() -> {
                     if (!isCurrent(id, turn)) {

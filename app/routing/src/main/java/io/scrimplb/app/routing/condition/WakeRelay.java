@@ -36,7 +36,7 @@ public final class WakeRelay implements AutoCloseable {
     public WakeRelay(ProxyEngine proxy, MemberConditions conditions, Successor successor) {
         this.proxy = proxy;
         this.successor = successor;
-        worker.every(Duration.ZERO, INTERVAL, () -> {
+        worker.repeat(Duration.ZERO, INTERVAL, () -> {
             List<Awaited> awaited = conditions.awaited();
             unansweredSinceNanos.keySet().retainAll(awaited);
             awaited.forEach(this::ask);

@@ -149,15 +149,15 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         if (!started.compareAndSet(false, true)) {
             throw new IllegalStateException("the control loop has already been started");
         }
-        registry.policy(policy);
-        registry.staticApplications(staticApplications);
+        registry.setPolicy(policy);
+        registry.setStaticApplications(staticApplications);
         registry.restore(savedBackends);
         leased.forEach(registry::leased);
         // Register this machine's applications before the proxy starts serving. Otherwise, the first requests to a
         // protected application get a 503, as if the application were down.
         var unused = ownAtStart.test(registry);
         // Load the certificates before configuring the proxy, or the first clients would get a self-signed certificate.
-        registry.material(material);
+        registry.setTlsMaterial(material);
         checkRestoredEndpoints();
         List<SpecProblem> problems = swap();
         publish();
@@ -170,7 +170,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
      * backend, instead of being refused by an address that has never worked in this process.
      */
     private void checkRestoredEndpoints() {
-        List<InetSocketAddress> endpoints = registry.endpointsToCheck();
+        List<InetSocketAddress> endpoints = registry.takeEndpointsToCheck();
         Map<InetSocketAddress, Boolean> results = new ConcurrentHashMap<>();
         var unanswered = new CountDownLatch(endpoints.size());
         for (InetSocketAddress endpoint : endpoints) {
@@ -194,25 +194,25 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     @Override
     public void viewChanged(ClusterView view) {
-        mailbox.view(view);
+        mailbox.postView(view);
     }
 
     @Override
     public void announced(Member member, Announcement announcement, MemberFacts facts) {
-        mailbox.announced(member, announcement, facts);
+        mailbox.postAnnouncement(member, announcement, facts);
     }
 
-    /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#self}. */
+    /** Queues the announcement of the applications that this load balancer hosts itself; see {@link Registry#registerSelf}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
 
         if (started.get()) {
             // Queue our announcement behind those already received from backends. When an application moves from here
             // to a backend, we must add the new endpoint before removing ours.
-            mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
-            mailbox.announced(self, announcement, Source.OWN);
+            mailbox.post(new Mailbox.RegistryEvent(known -> known.registerSelf(self, ports)));
+            mailbox.postAnnouncement(self, announcement, Source.OWN);
         } else {
             Predicate<Registry> own =
-                    known -> known.self(self, ports) | known.announced(self, announcement, Source.OWN);
+                    known -> known.registerSelf(self, ports) | known.applyAnnouncement(self, announcement, Source.OWN);
             ownAtStart = own;
             // start() may be running on another thread and miss the assignment above. Queue the announcement too, so
             // that it is still applied before we accept clients.
@@ -222,25 +222,25 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
 
     @Override
     public void problemFound(ClusterProblem problem) {
-        mailbox.problemFound(problem);
+        mailbox.postProblem(problem);
     }
 
     @Override
     public void notFound(ClusterProblem problem) {
         mailbox.post(new Mailbox.RegistryEvent(known -> {
-            problemTracker.notFound(problem, clock.instant());
+            problemTracker.addNotFound(problem, clock.instant());
             return true;
         }));
     }
 
     /**
-     * Replaces the static applications after a reload; see {@link Registry#staticApplications}.
+     * Replaces the static applications after a reload; see {@link Registry#setStaticApplications}.
      *
      * @return a future that completes when the change has taken effect; see {@link #change}
      */
     public CompletableFuture<ControlStatus> staticApplications(List<StaticBackend> applications) {
         List<StaticBackend> copy = List.copyOf(applications);
-        return change(known -> known.staticApplications(copy));
+        return change(known -> known.setStaticApplications(copy));
     }
 
     /**
@@ -249,12 +249,12 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
      * @return a future that completes when the change has taken effect; see {@link #change}
      */
     public CompletableFuture<ControlStatus> policy(RegistryPolicy policy) {
-        return change(known -> known.policy(policy));
+        return change(known -> known.setPolicy(policy));
     }
 
     /** Replaces the certificates of TLS listeners. */
-    public void material(TlsMaterial material) {
-        mailbox.material(material);
+    public void setTlsMaterial(TlsMaterial material) {
+        mailbox.postTlsMaterial(material);
     }
 
     /**
@@ -282,7 +282,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     }
 
     /** Runs a short task that reads the registry, once the announcements received so far have been applied. */
-    public void afterAnnouncements(Consumer<Registry> task) {
+    public void runAfterAnnouncements(Consumer<Registry> task) {
         mailbox.post(new Mailbox.OrderedEvent(task));
     }
 
@@ -374,7 +374,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             changed |= take(event);
         }
         changed |= registry.expire();
-        for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
+        for (InetSocketAddress endpoint : registry.takeEndpointsToCheck()) {
             output.check(endpoint, reachable -> postCheckResult(endpoint, reachable));
         }
         routeLog.limiter().tick(clock.instant());
@@ -402,18 +402,19 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     private boolean take(Mailbox.Event event) {
         try {
             if (event instanceof Mailbox.ViewEvent view) {
-                Registry.ViewOutcome outcome = registry.view(view.view());
+                Registry.ViewOutcome outcome = registry.applyView(view.view());
                 outcome.members().forEach(this::report);
                 if (view.view().count(Role.LOAD_BALANCER) > 1
                         && outcome.members().stream()
                                 .anyMatch(member ->
                                         member.role() == Role.LOAD_BALANCER && member.event() == MemberEvent.JOIN)) {
-                    problemTracker.found();
+                    problemTracker.clearNotFound();
                 }
                 return outcome.changed();
             }
             if (event instanceof Mailbox.AnnouncementEvent announcement) {
-                boolean changed = registry.announced(announcement.member, announcement.latest, announcement.facts);
+                boolean changed =
+                        registry.applyAnnouncement(announcement.member, announcement.latest, announcement.facts);
                 if (changed && LOG.isDebugEnabled()) {
                     LOG.debug(
                             "{} offers {} applications",
@@ -426,13 +427,13 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                 return other.change().test(registry);
             }
             if (event instanceof Mailbox.MaterialEvent certificates) {
-                return registry.material(certificates.material());
+                return registry.setTlsMaterial(certificates.material());
             }
             if (event instanceof Mailbox.OrderedEvent ordered) {
                 ordered.task().accept(registry);
             }
             if (event instanceof Mailbox.ClusterProblemEvent found) {
-                problemTracker.fromCluster(found.problem(), clock.instant());
+                problemTracker.addFromCluster(found.problem(), clock.instant());
             }
             return false;
         } catch (RuntimeException | Error e) {
@@ -462,7 +463,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         boolean again = wanted || !unbound.isEmpty();
         output.handlesKnown(registry.handles(), registry.machineNames());
         output.drainsAnnounced(registry.announcedDrains());
-        output.heapNeeded(registry.plan().heapBytes());
+        output.heapEstimated(registry.plan().heapBytes());
         if (again || !next.equals(inForce)) {
             try {
                 problems = output.apply(next);
@@ -476,7 +477,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                     .filter(SpecProblem::bindFailure)
                     .map(SpecProblem::name)
                     .collect(Collectors.toSet());
-            problemTracker.fromProxy(problems, clock.instant());
+            problemTracker.setFromProxy(problems, clock.instant());
         }
         pacer.swapped(System.nanoTime(), unbound.isEmpty());
         return problems;
@@ -498,7 +499,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         Map<String, Claims> hosts = registry.plan().certificateHosts();
         if (!hosts.equals(certificateHosts)) {
             certificateHosts = hosts;
-            output.certificateHosts(hosts);
+            output.certificateHostsChanged(hosts);
         }
         // settled() is also true before any backend has joined. To avoid mistaking that empty state for the complete
         // list of backends, also require at least one served application.

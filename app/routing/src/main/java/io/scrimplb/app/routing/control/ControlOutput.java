@@ -60,7 +60,7 @@ public interface ControlOutput {
      * @param hosts all eligible hosts in lower case, mapped to the rights of their sources. May include wildcards such
      *     as {@code *.example.com}, but never {@code *}
      */
-    default void certificateHosts(Map<String, Claims> hosts) {}
+    default void certificateHostsChanged(Map<String, Claims> hosts) {}
 
     /**
      * Receives the current backends. The receiver can save them, so that a restarted load balancer can forward requests
@@ -83,5 +83,5 @@ public interface ControlOutput {
      * Receives an estimate of the heap needed for the routes, endpoints and settings in the spec that is about to be
      * applied.
      */
-    default void heapNeeded(long bytes) {}
+    default void heapEstimated(long bytes) {}
 }

@@ -62,7 +62,7 @@ final class Mailbox {
     private int clusterProblems;
     private boolean closed;
 
-    void view(ClusterView view) {
+    void postView(ClusterView view) {
         synchronized (lock) {
             // Later announcements must be processed after this membership change. Mark the queued announcements, so
             // that a later one cannot jump the queue by overwriting one of them.
@@ -71,7 +71,7 @@ final class Mailbox {
         }
     }
 
-    void announced(Member member, Announcement announcement, MemberFacts facts) {
+    void postAnnouncement(Member member, Announcement announcement, MemberFacts facts) {
         synchronized (lock) {
             AnnouncementEvent waiting = announcements.get(member.id());
             if (waiting != null) {
@@ -91,7 +91,7 @@ final class Mailbox {
         }
     }
 
-    void material(TlsMaterial material) {
+    void postTlsMaterial(TlsMaterial material) {
         synchronized (lock) {
             // The new certificates supersede any that are still queued.
             events.removeIf(MaterialEvent.class::isInstance);
@@ -99,7 +99,7 @@ final class Mailbox {
         }
     }
 
-    void problemFound(ClusterProblem problem) {
+    void postProblem(ClusterProblem problem) {
         synchronized (lock) {
             if (clusterProblems < MAX_CLUSTER_PROBLEMS) {
                 clusterProblems++;

@@ -38,12 +38,12 @@ final class ProblemTracker {
     }
 
     /** Adds a cluster problem, which the membership layer has already logged. */
-    void fromCluster(ClusterProblem problem, Instant now) {
+    void addFromCluster(ClusterProblem problem, Instant now) {
         fromCluster.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
     /** Records that no cluster was found at a seed address. The membership layer has already logged the problem. */
-    void notFound(ClusterProblem problem, Instant now) {
+    void addNotFound(ClusterProblem problem, Instant now) {
         notFound.report(ClusterProblems.toProblem(problem).withSince(now));
     }
 
@@ -51,12 +51,12 @@ final class ProblemTracker {
      * Clears all problems of the kind "no cluster found at this seed address". Called when another load balancer
      * appears in our cluster, which shows that we are no longer isolated.
      */
-    void found() {
+    void clearNotFound() {
         notFound.set(List.of());
     }
 
     /** Records which parts of the latest spec the proxy could not apply. Replaces the previous list. */
-    void fromProxy(List<SpecProblem> problems, Instant now) {
+    void setFromProxy(List<SpecProblem> problems, Instant now) {
         fromProxy = problems.stream()
                 .map(problem -> toProblem(problem).withSince(now))
                 .toList();

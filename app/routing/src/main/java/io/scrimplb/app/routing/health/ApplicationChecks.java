@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 public final class ApplicationChecks implements AutoCloseable {
     /**
      * A callback for changes in an application's health, such as {@link
-     * io.scrimplb.app.routing.condition.ConditionReports#ready}.
+     * io.scrimplb.app.routing.condition.ConditionReports#setReady}.
      */
     @FunctionalInterface
     public interface Readiness {
-        void ready(String application, boolean ready);
+        void setReady(String application, boolean ready);
     }
 
     /**
@@ -90,7 +90,7 @@ public final class ApplicationChecks implements AutoCloseable {
         LocalHealthChecks running = checks;
         if (running == null) {
             running = new LocalHealthChecks(
-                    change -> readiness.ready(change.endpoint().upstream(), change.healthy()));
+                    change -> readiness.setReady(change.endpoint().upstream(), change.healthy()));
             running.addLocalEndpoints(local);
             checks = running;
         }

@@ -255,7 +255,7 @@ public final class LeaseService implements Feature {
         public void leased(Lease lease) {
             apply(lease.id(), registry -> registry.leased(lease.endpoint()));
             if (sharingChecks == null) {
-                sharingChecks = worker.every(Duration.ofSeconds(SHARE_SECONDS), LeaseService.this::shareChecks);
+                sharingChecks = worker.repeat(Duration.ofSeconds(SHARE_SECONDS), LeaseService.this::shareChecks);
             }
         }
 

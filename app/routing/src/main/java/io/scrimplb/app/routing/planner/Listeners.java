@@ -157,7 +157,7 @@ final class Listeners {
     }
 
     private void openHttp(int port) {
-        listeners.computeIfAbsent(ListenPort.tcp(port), absent -> httpListener(port, assignment.speaksTls(port)));
+        listeners.computeIfAbsent(ListenPort.tcp(port), absent -> httpListener(port, assignment.usesTls(port)));
     }
 
     private ListenerSpec httpListener(int port, boolean encrypted) {

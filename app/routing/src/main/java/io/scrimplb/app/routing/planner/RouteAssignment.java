@@ -154,7 +154,7 @@ final class RouteAssignment {
         if (policy.claims().isHttpOnly(ListenPort.of(route)) && !canShare(route, Route.Kind.HTTP)) {
             return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP.obstacle(arg("port", route.port())));
         }
-        if (route.kind() == Route.Kind.UDP && tls.http3() && speaksTls(route.port())) {
+        if (route.kind() == Route.Kind.UDP && tls.http3() && usesTls(route.port())) {
             return Optional.of(RegistryProblem.PORT_RESERVED_FOR_HTTP3.obstacle());
         }
         return Optional.empty();
@@ -390,7 +390,7 @@ final class RouteAssignment {
     }
 
     /** Returns whether a TCP port is open for HTTPS or TLS passthrough. */
-    boolean speaksTls(int port) {
+    boolean usesTls(int port) {
         Route first = firstOnPort.get(ListenPort.tcp(port));
         Route.Kind kind = first == null ? Route.Kind.HTTP : first.kind();
         return kind == Route.Kind.PASSTHROUGH

@@ -163,7 +163,7 @@ final class ApplicationProblems {
                                     arg("endpoint", judged.endpoint().label()),
                                     arg("ways", waysToUndoDrain(name, judged)))))));
         }
-        versions(application, found);
+        addVersionProblems(application, found);
         return found;
     }
 
@@ -201,7 +201,7 @@ final class ApplicationProblems {
         return RoutingProblem.INVITED_MACHINE_AWAY.about(name, arg("host", machine), arg("member", machine));
     }
 
-    private static void versions(ApplicationStatus application, List<Problem> to) {
+    private static void addVersionProblems(ApplicationStatus application, List<Problem> to) {
         String name = application.name();
         for (RolloutPlan.Entry version : application.rollout().plan().versions()) {
             boolean standsIn = version.role() == RolloutPlan.Role.STANDING_IN;

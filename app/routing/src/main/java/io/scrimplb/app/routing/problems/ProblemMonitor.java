@@ -159,8 +159,8 @@ public final class ProblemMonitor {
                     : problem);
         }
         List<Problem> found = new ArrayList<>();
-        ofMembers(state, machine, findings, endpoints, found);
-        ofApplications(state, judged, endpoints, byApplication, now, found);
+        addMemberProblems(state, machine, findings, endpoints, found);
+        addApplicationProblems(state, judged, endpoints, byApplication, now, found);
         all.addAll(truncated(found));
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
         machineWithoutEngine(state.members())
@@ -274,7 +274,7 @@ public final class ProblemMonitor {
                 .map(silence -> EndpointProblems.cause(application.name(), address, silence, socket, false));
     }
 
-    private void ofMembers(
+    private void addMemberProblems(
             State state,
             String ownMachine,
             EndpointFindings findings,
@@ -316,7 +316,7 @@ public final class ProblemMonitor {
         return own.stream().map(ReportedProblems::toEntry).anyMatch(entry::equals);
     }
 
-    private void ofApplications(
+    private void addApplicationProblems(
             State state,
             List<ApplicationStatus> judged,
             Map<String, List<Assessment>> endpoints,

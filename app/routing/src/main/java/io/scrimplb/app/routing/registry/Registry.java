@@ -271,7 +271,7 @@ public final class Registry {
 
     // ---- Members
 
-    public ViewOutcome view(ClusterView view) {
+    public ViewOutcome applyView(ClusterView view) {
         List<MemberChange> changes = members.apply(view);
         if (changes.stream().anyMatch(change -> change.event() == MemberEvent.LEAVE)) {
             nextCheck = monotonicClock.instant();
@@ -286,7 +286,7 @@ public final class Registry {
      *
      * @param facts the member's verified address and rights
      */
-    public boolean announced(Member member, Announcement announcement, MemberFacts facts) {
+    public boolean applyAnnouncement(Member member, Announcement announcement, MemberFacts facts) {
         KnownMember known = members.find(member).orElse(null);
         if (known == null || !(known.isSelf() || admitted.test(facts))) {
             return false;
@@ -304,7 +304,7 @@ public final class Registry {
      *
      * @param ports the internal ports of local directories and sockets, which other sources may not announce
      */
-    public boolean self(Member self, Set<Integer> ports) {
+    public boolean registerSelf(Member self, Set<Integer> ports) {
         boolean isNew = members.find(self).isEmpty();
         if (isNew) {
             members.add(self, true);
@@ -408,7 +408,7 @@ public final class Registry {
     }
 
     /** Returns the endpoints of absent members to which the caller should connect now; see {@link #checked}. */
-    public List<InetSocketAddress> endpointsToCheck() {
+    public List<InetSocketAddress> takeEndpointsToCheck() {
         Instant now = monotonicClock.instant();
         if (formerAddresses.isEmpty() && (members.absent().findAny().isEmpty() || now.isBefore(nextCheck))) {
             return List.of();
@@ -446,27 +446,27 @@ public final class Registry {
     }
 
     /** Replaces the static backends of the configuration file and the shared configuration. */
-    public boolean staticApplications(List<StaticBackend> next) {
+    public boolean setStaticApplications(List<StaticBackend> next) {
         boolean changed = !next.equals(staticBackends);
         staticBackends = List.copyOf(next);
         return invalidateIf(changed);
     }
 
     /** Replaces the {@linkplain Application#closed placeholders} for invalid static backends. */
-    public boolean unreadableStaticApplications(List<Application> closed) {
+    public boolean setUnreadableStaticApplications(List<Application> closed) {
         invalidStaticBackends = List.copyOf(closed);
         return invalidateIf(true);
     }
 
     /** Replaces the operator's policy. Endpoints that were forbidden stay forbidden. */
-    public boolean policy(RegistryPolicy next) {
+    public boolean setPolicy(RegistryPolicy next) {
         policy = next;
         addresses = addresses.withForbidden(next.forbiddenEndpoints());
         return invalidateIf(true);
     }
 
     /** Replaces the certificates of TLS listeners. */
-    public boolean material(TlsMaterial next) {
+    public boolean setTlsMaterial(TlsMaterial next) {
         material = next;
         return invalidateIf(true);
     }

@@ -198,7 +198,7 @@ public final class Rollouts {
      * Runs a task once, as soon as {@link #tick} first has work to do. The task runs immediately if that moment has
      * passed. May be called from any thread.
      */
-    public void whenFirstActive(Runnable task) {
+    public void runWhenFirstActive(Runnable task) {
         var unused = firstActive.thenRun(task);
     }
 

@@ -16,9 +16,9 @@ public final class ClusterMetrics {
     private ClusterMetrics() {}
 
     /** Registers gauges for the number of members in each role. */
-    public static void members(Metrics metrics, ToIntFunction<Role> count) {
+    public static void registerMembers(Metrics metrics, ToIntFunction<Role> count) {
         for (Role role : Role.values()) {
-            metrics.gauge(AppMetrics.MEMBERS, () -> count.applyAsInt(role), "role", label(role));
+            metrics.addGauge(AppMetrics.MEMBERS, () -> count.applyAsInt(role), "role", label(role));
             // Initialize the counters to zero, or Prometheus would not see the first change as an increase.
             for (MemberEvent event : MemberEvent.values()) {
                 addChanges(metrics, role, event, 0);
@@ -33,18 +33,18 @@ public final class ClusterMetrics {
 
     private static void addChanges(Metrics metrics, Role role, MemberEvent event, int count) {
         event.metricLabel()
-                .ifPresent(label -> metrics.counter(AppMetrics.MEMBER_CHANGES, "role", label(role), "event", label)
+                .ifPresent(label -> metrics.addCounter(AppMetrics.MEMBER_CHANGES, "role", label(role), "event", label)
                         .add(count));
     }
 
     /** Registers counters for rejected and dropped cluster messages. */
-    public static void messages(Metrics metrics, Supplier<MembershipStats> stats) {
-        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().ignoredMessages(), "reason", "ignored");
-        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().hostileMessages(), "reason", "hostile");
-        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedFrames(), "reason", "frame");
+    public static void registerMessages(Metrics metrics, Supplier<MembershipStats> stats) {
+        metrics.addCounter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().ignoredMessages(), "reason", "ignored");
+        metrics.addCounter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().hostileMessages(), "reason", "hostile");
+        metrics.addCounter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedFrames(), "reason", "frame");
 
-        metrics.counter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedConnections(), "reason", "connection");
-        metrics.counter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages());
+        metrics.addCounter(AppMetrics.MESSAGES_REFUSED, () -> stats.get().refusedConnections(), "reason", "connection");
+        metrics.addCounter(AppMetrics.MESSAGES_DROPPED, () -> stats.get().unsentMessages());
     }
 
     private static String label(Role role) {

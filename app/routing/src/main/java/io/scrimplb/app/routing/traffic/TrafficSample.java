@@ -143,7 +143,7 @@ public final class TrafficSample {
     }
 
     /** Sets an application's threshold for slow requests. Does nothing if {@code nanos} is 0. */
-    public void slowFrom(String application, long nanos) {
+    public void setSlowThreshold(String application, long nanos) {
         if (nanos > 0) {
             requests.getOrDefault(application, List.of()).forEach(counters -> counters.setSlow(nanos));
         }

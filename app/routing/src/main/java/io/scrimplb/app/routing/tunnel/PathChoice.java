@@ -58,7 +58,7 @@ final class PathChoice<E> {
      * Sets the endpoints that might be reachable directly. A new endpoint uses the tunnel until a direct test
      * connection succeeds.
      */
-    void endpoints(Set<E> next) {
+    void setEndpoints(Set<E> next) {
         states.keySet().retainAll(next);
         for (E endpoint : next) {
             if (states.size() < MAX_PROBED) {
@@ -77,7 +77,7 @@ final class PathChoice<E> {
      *
      * @param failing tests whether direct requests to an endpoint are failing
      */
-    List<E> due(Predicate<E> failing, long nowNanos) {
+    List<E> takeDue(Predicate<E> failing, long nowNanos) {
         List<E> due = new ArrayList<>();
         states.forEach((endpoint, state) -> {
             boolean paused = state.rounds > 0

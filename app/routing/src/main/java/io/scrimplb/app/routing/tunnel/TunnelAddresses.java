@@ -54,7 +54,7 @@ final class TunnelAddresses {
      * @param rights the rights verified from the backend's connection
      * @param present the IDs of the cluster's members
      */
-    Optional<InetAddress> of(Member backend, Claims rights, Set<String> present) {
+    Optional<InetAddress> assign(Member backend, Claims rights, Set<String> present) {
         Holder known = holders.get(backend.id());
         if (known != null) {
             return Optional.of(known.address());

@@ -77,7 +77,7 @@ final class TunnelledBackend {
                 isUnrestrictedOnThisHost() && member.name().equals(ownMachine) ? findSharedNetworks() : Set.of();
         Set<EndpointPaths> candidates = new LinkedHashSet<>();
         next.applications().forEach(application -> paths(application).ifPresent(candidates::add));
-        path.endpoints(candidates);
+        path.setEndpoints(candidates);
     }
 
     /** Returns whether this backend may use all routes and runs on the load balancer's machine. */

@@ -138,7 +138,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
                 backends.computeIfAbsent(member.id(), id -> new TunnelledBackend(member, announcement, facts));
         backend.announced(announcement, facts, ownMachine);
         Set<String> present = present();
-        backend.address = addresses.of(member, facts.claims(), present);
+        backend.address = addresses.assign(member, facts.claims(), present);
         backend.address.ifPresent(address -> hub.bind(TunnelPort.holder(member), address));
         backend.announceTo(next);
         if (!present.contains(member.id())) {
@@ -147,7 +147,7 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
         }
         if (!ticking) {
             ticking = true;
-            worker.every(Duration.ZERO, TICK, this::tickIfNeeded);
+            worker.repeat(Duration.ZERO, TICK, this::tickIfNeeded);
         }
         stableTicks = 0;
     }
@@ -199,8 +199,8 @@ public final class TunnelledBackends implements AnnouncementEvents, Feature {
             return;
         }
         Map<TunnelledBackend.EndpointPaths, CompletableFuture<Answer>> answers = new HashMap<>();
-        for (var paths :
-                backend.path.due(endpoint -> failing.contains(Endpoint.label(endpoint.direct())), System.nanoTime())) {
+        for (var paths : backend.path.takeDue(
+                endpoint -> failing.contains(Endpoint.label(endpoint.direct())), System.nanoTime())) {
             boolean inUse = backend.path.isDirect(paths);
             answers.put(
                     paths,

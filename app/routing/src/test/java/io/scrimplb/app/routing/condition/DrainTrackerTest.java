@@ -29,11 +29,11 @@ class DrainTrackerTest {
     private final DrainTracker tracker = new DrainTracker();
     private final ConditionReports reports = new ConditionReports(condition -> {
         told.add(condition);
-        tracker.asked(condition.drain());
+        tracker.setRequest(condition.drain());
     });
 
     DrainTrackerTest() {
-        reports.announced(List.of("blog", "shop"));
+        reports.setAnnounced(List.of("blog", "shop"));
         see(FIRST, SECOND);
     }
 
@@ -81,7 +81,7 @@ class DrainTrackerTest {
         reports.drain(Optional.of("blog"));
         DrainRequest before = request();
 
-        reports.ready("shop", false);
+        reports.setReady("shop", false);
 
         assertThat(request()).isEqualTo(before);
         assertThat(told.get(told.size() - 1).notReady()).containsExactly("shop");
@@ -90,7 +90,7 @@ class DrainTrackerTest {
     @Test
     void anApplicationThatIsAnnouncedLaterDrainsWithAllOthers() {
         reports.drain(Optional.empty());
-        reports.announced(List.of("blog", "wiki"));
+        reports.setAnnounced(List.of("blog", "wiki"));
         assertThat(request().applications()).containsExactlyInAnyOrder("blog", "wiki");
 
         reports.undrain(Optional.of("blog"));

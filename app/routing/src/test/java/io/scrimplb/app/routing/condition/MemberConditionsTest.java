@@ -92,7 +92,7 @@ class MemberConditionsTest {
 
     @Test
     void answersWhatIsInFlightAndAgainWhenThatHasEnded() throws Exception {
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
 
         conditions.conditionChanged(WEB, draining(7));
         await().until(() -> !answers.isEmpty());
@@ -109,14 +109,14 @@ class MemberConditionsTest {
         conditions.conditionChanged(WEB, draining(7));
         assertThat(answers).isEmpty();
 
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
 
         await().until(() -> !answers.isEmpty());
     }
 
     @Test
     void onlyADeployOrAWaitingRequestCountsAsHeld() {
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
         for (HoldMode mode : HoldMode.values()) {
             var request = new DrainRequest(1, false, Set.of(), Map.of("db", mode));
             conditions.conditionChanged(WEB, new BackendCondition(Optional.of(request), Set.of(), Optional.empty()));
@@ -131,7 +131,7 @@ class MemberConditionsTest {
         conditions.conditionChanged(WEB, draining(7));
         conditions.viewChanged(new ClusterView(LB, List.of(LB), Set.of()));
 
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
         conditions.viewChanged(new ClusterView(LB, List.of(LB, WEB), Set.of()));
         conditions.conditionChanged(WEB, draining(8));
 
@@ -141,7 +141,7 @@ class MemberConditionsTest {
 
     @Test
     void aRetiredBackendDrainsWhateverItTellsLater() {
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
 
         conditions.retire(WEB);
         conditions.conditionChanged(WEB, new BackendCondition(Optional.empty(), Set.of(), Optional.empty()));
@@ -154,7 +154,7 @@ class MemberConditionsTest {
     @Test
     @Tag(Part.TIMING)
     void aHoldEndsAfterItsBackendHasLeft() {
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
         conditions.conditionChanged(WEB, holding(Map.of("db", HoldMode.PAUSE)));
         assertThat(facts()).containsOnlyKeys(EndpointFact.HELD);
 
@@ -169,7 +169,7 @@ class MemberConditionsTest {
                 RolloutPlan.NONE, Optional.empty(), Map.of("1", ApplicationUsage.VersionState.ROLLED_BACK));
         conditions.useRollouts(
                 () -> List.of(new ApplicationStatus("db", "tcp", List.of(), List.of(), null, 0, rollout)));
-        conditions.known(KNOWN);
+        conditions.setHandles(KNOWN);
         Map<String, HoldMode> holds = new HashMap<>(Map.of("db", HoldMode.CANARY));
         conditions.conditionChanged(WEB, holding(holds));
         await().until(() -> answers.stream()

@@ -24,12 +24,12 @@ class MailboxTest {
 
     @Test
     void waitingAnnouncementsAreReplacedByTheLatestAndDelayNothingElse() throws Exception {
-        mailbox.announced(WEB, new Announcement(1, null, List.of()), FACTS);
-        mailbox.problemFound(ClusterProblem.Kind.JOIN_REFUSED.of("something"));
+        mailbox.postAnnouncement(WEB, new Announcement(1, null, List.of()), FACTS);
+        mailbox.postProblem(ClusterProblem.Kind.JOIN_REFUSED.of("something"));
         assertThat(mailbox.takeOthers(0)).singleElement().isInstanceOf(Mailbox.ClusterProblemEvent.class);
         assertThat(mailbox.takeOthers(0)).isEmpty();
 
-        mailbox.announced(WEB, new Announcement(2, null, List.of()), FACTS);
+        mailbox.postAnnouncement(WEB, new Announcement(2, null, List.of()), FACTS);
         assertThat(mailbox.take(0))
                 .singleElement()
                 .isInstanceOfSatisfying(
@@ -40,7 +40,7 @@ class MailboxTest {
 
     @Test
     void anOrderedTaskDoesNotOvertakeAThrottledAnnouncement() throws Exception {
-        mailbox.announced(WEB, new Announcement(1, null, List.of()), FACTS);
+        mailbox.postAnnouncement(WEB, new Announcement(1, null, List.of()), FACTS);
         mailbox.post(new Mailbox.OrderedEvent(registry -> {}));
 
         assertThat(mailbox.takeOthers(0)).isEmpty();
@@ -51,8 +51,8 @@ class MailboxTest {
     @Test
     void viewsDoNotIncreaseTheNumberOfWaitingAnnouncements() throws Exception {
         for (int revision = 1; revision <= 100; revision++) {
-            mailbox.view(new ClusterView(WEB, List.of(WEB), Set.of()));
-            mailbox.announced(WEB, new Announcement(revision, null, List.of()), FACTS);
+            mailbox.postView(new ClusterView(WEB, List.of(WEB), Set.of()));
+            mailbox.postAnnouncement(WEB, new Announcement(revision, null, List.of()), FACTS);
             assertThat(mailbox.takeOthers(0)).singleElement().isInstanceOf(Mailbox.ViewEvent.class);
         }
         assertThat(mailbox.take(0))
@@ -64,9 +64,9 @@ class MailboxTest {
 
     @Test
     void anAnnouncementAfterAViewIsHandledAfterIt() throws Exception {
-        mailbox.announced(WEB, new Announcement(1, null, List.of()), FACTS);
-        mailbox.view(new ClusterView(WEB, List.of(WEB), Set.of()));
-        mailbox.announced(WEB, new Announcement(2, null, List.of()), FACTS);
+        mailbox.postAnnouncement(WEB, new Announcement(1, null, List.of()), FACTS);
+        mailbox.postView(new ClusterView(WEB, List.of(WEB), Set.of()));
+        mailbox.postAnnouncement(WEB, new Announcement(2, null, List.of()), FACTS);
         assertThat(mailbox.take(0)).hasExactlyElementsOfTypes(Mailbox.ViewEvent.class, Mailbox.AnnouncementEvent.class);
     }
 }

@@ -133,11 +133,11 @@ class GuardsTest {
 
     @Test
     void aDeletedStaticBackendLeavesItsPathClosed() {
-        cluster.registry.staticApplications(
+        cluster.registry.setStaticApplications(
                 List.of(new StaticBackend(ADMIN, List.of(new InetSocketAddress("10.0.0.77", 80)))));
         assertThat(answer()).isEqualTo("admin protected");
 
-        cluster.registry.staticApplications(List.of());
+        cluster.registry.setStaticApplications(List.of());
 
         assertThat(answer()).isEqualTo("503");
     }
@@ -186,7 +186,7 @@ class GuardsTest {
         cluster.decide("applications", "admin", ALLOW);
         run("one", file("admin", URL, OPEN, 1));
 
-        cluster.registry.policy(TestCluster.policy(List.of()));
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
 
         assertThat(answer()).isEqualTo("503");
     }
@@ -473,7 +473,7 @@ class GuardsTest {
         run("one");
         var https = new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(8080), 8443, true, false);
 
-        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
+        cluster.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
                 TestCluster.LISTEN_PORTS, List.of(), 8443, ApplicationDefaults.BUILT_IN, https, Optional.empty())));
 
         assertThat(cluster.routes()).containsExactly("8443 a.test / site", "8443 a.test /admin scrimp:closed");

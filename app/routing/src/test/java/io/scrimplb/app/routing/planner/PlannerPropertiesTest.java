@@ -96,7 +96,7 @@ class PlannerPropertiesTest {
                     present.remove(machine);
                     cluster.leave(machine);
                     cluster.registry
-                            .endpointsToCheck()
+                            .takeEndpointsToCheck()
                             .forEach(endpoint -> cluster.registry.checked(endpoint, random.nextBoolean()));
                     return;
                 }
@@ -141,12 +141,12 @@ class PlannerPropertiesTest {
         /** Starts another load balancer, which hears of the machines and their definitions in a random order. */
         Registry other(boolean plansInBetween) {
             Registry other = cluster.restarted();
-            other.policy(cluster.policyInForce);
+            other.setPolicy(cluster.policyInForce);
             other.mergeGuards(cluster.guards);
             if (plansInBetween) {
                 other.restore(cluster.registry.backendsToSave());
             }
-            other.view(cluster.currentView());
+            other.applyView(cluster.currentView());
             List<String> machines = new ArrayList<>(present);
             Collections.shuffle(machines, random);
             for (String machine : machines) {

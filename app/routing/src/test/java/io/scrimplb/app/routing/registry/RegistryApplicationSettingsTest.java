@@ -57,7 +57,7 @@ final class RegistryApplicationSettingsTest {
     }
 
     private TestCluster with(ListenerTlsPolicy tls, SharedConfig shared) {
-        cluster.registry.policy(new RegistryPolicy(
+        cluster.registry.setPolicy(new RegistryPolicy(
                 new ClaimPolicy(
                         TestCluster.LISTEN_PORTS,
                         List.of(),

@@ -57,13 +57,13 @@ class RegistryClockTest {
         cluster.backend("web1", http("blog"));
         cluster.leave("web1");
         cluster.registry.spec();
-        assertThat(cluster.registry.endpointsToCheck()).containsExactly(cluster.endpoint("web1"));
+        assertThat(cluster.registry.takeEndpointsToCheck()).containsExactly(cluster.endpoint("web1"));
         cluster.registry.checked(cluster.endpoint("web1"), true);
 
         set(cluster.registry, step);
 
         cluster.pass(Registry.CHECK_INTERVAL);
-        assertThat(cluster.registry.endpointsToCheck()).containsExactly(cluster.endpoint("web1"));
+        assertThat(cluster.registry.takeEndpointsToCheck()).containsExactly(cluster.endpoint("web1"));
     }
 
     @Test

@@ -81,7 +81,7 @@ class RegistryClusterEventsTest {
         };
         Registry registry = new Registry(
                 "lb", TestCluster.policy(List.of()), clock.withZone(ZoneOffset.UTC), TestCluster.NO_CERTIFICATES);
-        registry.view(cluster.currentView());
+        registry.applyView(cluster.currentView());
         assertThat(registry.spec().routes()).isEmpty();
         cluster.announceTo(registry, "web1", Claims.UNLIMITED, http("blog"));
 
@@ -135,9 +135,9 @@ class RegistryClusterEventsTest {
     @Test
     void anEndpointOfAnAwayBackendIsUsedOnlyWhileItAcceptsConnections() {
         cluster.leaveAll();
-        List<InetSocketAddress> asked = cluster.registry.endpointsToCheck();
+        List<InetSocketAddress> asked = cluster.registry.takeEndpointsToCheck();
         assertThat(asked).containsExactlyInAnyOrder(cluster.endpoint("web1"), cluster.endpoint("web2"));
-        assertThat(cluster.registry.endpointsToCheck())
+        assertThat(cluster.registry.takeEndpointsToCheck())
                 .as("until the next look")
                 .isEmpty();
 
@@ -146,7 +146,7 @@ class RegistryClusterEventsTest {
         assertThat(cluster.endpoints("blog")).containsExactly("web2");
 
         cluster.pass(Registry.CHECK_INTERVAL);
-        assertThat(cluster.registry.endpointsToCheck()).hasSize(2);
+        assertThat(cluster.registry.takeEndpointsToCheck()).hasSize(2);
         assertThat(cluster.registry.checked(cluster.endpoint("web1"), true)).isTrue();
         assertThat(cluster.endpoints("blog")).containsExactly("web1", "web2");
     }
@@ -155,20 +155,20 @@ class RegistryClusterEventsTest {
     void theFormerAddressOfABackendIsCheckedOnceSinceRequestsMayWaitThere() {
         InetSocketAddress before = cluster.endpoint("web1");
         cluster.announceAt("web1", "10.0.7.7", http("blog"));
-        assertThat(cluster.registry.endpointsToCheck()).containsExactly(before);
+        assertThat(cluster.registry.takeEndpointsToCheck()).containsExactly(before);
 
         ProxySpec spec = cluster.registry.spec();
         cluster.registry.checked(before, false);
         assertThat(cluster.registry.spec()).isEqualTo(spec);
         cluster.announceAt("web1", "10.0.7.7", http("blog"), http("news"));
         cluster.pass(Registry.CHECK_INTERVAL);
-        assertThat(cluster.registry.endpointsToCheck()).isEmpty();
+        assertThat(cluster.registry.takeEndpointsToCheck()).isEmpty();
     }
 
     @Test
     void anAwayBackendIsForgottenWhenItsEndpointsStayUnreachable() {
         cluster.leaveAll();
-        cluster.registry.endpointsToCheck();
+        cluster.registry.takeEndpointsToCheck();
         cluster.registry.checked(cluster.endpoint("web1"), false);
         cluster.pass(Duration.ofMinutes(10));
         assertThat(cluster.registry.status().members())
@@ -276,7 +276,7 @@ class RegistryClusterEventsTest {
         next.restore(cluster.registry.backendsToSave());
         assertThat(TestCluster.endpoints(next, "blog")).containsExactly("web1", "web2");
 
-        next.view(cluster.currentView());
+        next.applyView(cluster.currentView());
         assertThat(next.settled()).as("the same runs of the same processes").isTrue();
         assertThat(TestCluster.endpoints(next, "blog")).containsExactly("web1", "web2");
         assertThat(next.status().problems()).isEmpty();
@@ -290,7 +290,7 @@ class RegistryClusterEventsTest {
 
         Registry next = cluster.restarted();
         next.restore(cluster.registry.backendsToSave());
-        next.view(cluster.currentView());
+        next.applyView(cluster.currentView());
 
         assertThat(TestCluster.endpoints(next, "shop")).containsExactly("lb2");
         assertThat(next.status().members())
@@ -314,7 +314,7 @@ class RegistryClusterEventsTest {
                 .extracting(SavedBackend::lastSeen)
                 .containsOnly(left);
         cluster.joinBackends("web1", "web2");
-        next.view(cluster.currentView());
+        next.applyView(cluster.currentView());
         assertThat(next.backendsToSave()).extracting(SavedBackend::lastSeen).containsOnlyNulls();
     }
 
@@ -325,7 +325,7 @@ class RegistryClusterEventsTest {
         cluster.leave("web3");
         Registry next = cluster.restarted();
         next.restore(cluster.registry.backendsToSave());
-        next.view(cluster.currentView());
+        next.applyView(cluster.currentView());
         assertThat(TestCluster.endpoints(next, "shop")).containsExactly("web3");
 
         cluster.clock.advance(RegistryPolicy.Retention.defaults().restart());
@@ -349,7 +349,7 @@ class RegistryClusterEventsTest {
     void nothingIsSettledBeforeTheFirstView() {
         Registry fresh = new Registry("lb", TestCluster.policy(List.of()), cluster.clock, TestCluster.NO_CERTIFICATES);
         assertThat(fresh.settled()).isFalse();
-        assertThat(fresh.view(cluster.currentView()).changed()).isTrue();
+        assertThat(fresh.applyView(cluster.currentView()).changed()).isTrue();
     }
 
     @Test

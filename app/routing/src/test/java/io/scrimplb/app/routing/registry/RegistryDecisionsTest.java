@@ -42,7 +42,7 @@ final class RegistryDecisionsTest {
 
         assertThat(cluster.problems()).isEmpty();
 
-        cluster.registry.policy(TestCluster.policy(List.of()));
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
         assertThat(states()).containsExactly(AdminState.ENABLED, AdminState.ENABLED);
     }
 
@@ -73,7 +73,7 @@ final class RegistryDecisionsTest {
         cluster.decide("applications", "blog", "{'max-in-flight':7}");
         assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
 
-        cluster.registry.policy(TestCluster.policy(List.of()));
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
         assertThat(upstream().queue().maxInFlight()).isEqualTo(Integer.MAX_VALUE);
     }
 

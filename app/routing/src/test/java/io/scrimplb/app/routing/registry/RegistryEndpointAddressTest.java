@@ -24,7 +24,7 @@ class RegistryEndpointAddressTest {
     private final TestCluster cluster = new TestCluster();
 
     private void forbid(String host, int port) {
-        cluster.registry.policy(TestCluster.forbidding(new InetSocketAddress(host, port)));
+        cluster.registry.setPolicy(TestCluster.forbidding(new InetSocketAddress(host, port)));
     }
 
     private void assertRefused(String reason) {
@@ -106,7 +106,7 @@ class RegistryEndpointAddressTest {
         assertThat(cluster.endpoints("blog")).hasSize(1);
         forbid(TestCluster.OWN_HOST, 9999);
         assertRefused("cluster port");
-        cluster.registry.policy(TestCluster.policy(List.of()));
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
         assertRefused("cluster port");
     }
 

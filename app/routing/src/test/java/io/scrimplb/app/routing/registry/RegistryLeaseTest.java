@@ -151,7 +151,7 @@ class RegistryLeaseTest {
     void aNewPolicyAppliesToThemToo() {
         announce(Claims.UNLIMITED, "10.1.0.1", "10.1.0.1", http("blog", "blog.test"));
 
-        cluster.registry.policy(TestCluster.policy(List.of("example.com")));
+        cluster.registry.setPolicy(TestCluster.policy(List.of("example.com")));
 
         assertThat(cluster.routes()).isEmpty();
     }

@@ -94,7 +94,7 @@ class RegistryLimitedMembersTest {
         Registry restarted = running.restarted();
         restarted.restore(running.registry.backendsToSave());
 
-        restarted.view(new TestCluster().currentView());
+        restarted.applyView(new TestCluster().currentView());
 
         assertThat(restarted.spec().routes()).hasSize(1);
     }

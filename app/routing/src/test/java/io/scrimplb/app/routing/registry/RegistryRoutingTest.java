@@ -60,11 +60,11 @@ class RegistryRoutingTest {
     void aReloadedPolicyAppliesToPresentOffers() {
         cluster.backend("web", http("blog", "blog.example.com")).backend("shop", http("shop", "shop.example.org"));
 
-        cluster.registry.policy(TestCluster.policy(List.of("*.example.com")));
+        cluster.registry.setPolicy(TestCluster.policy(List.of("*.example.com")));
         assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog");
         assertThat(cluster.problems()).singleElement().asString().contains("allowed-domains");
 
-        cluster.registry.policy(TestCluster.policy(List.of()));
+        cluster.registry.setPolicy(TestCluster.policy(List.of()));
         assertThat(cluster.routes()).containsExactly("8080 blog.example.com / blog", "8080 shop.example.org / shop");
         assertThat(cluster.problems()).isEmpty();
     }
@@ -95,7 +95,7 @@ class RegistryRoutingTest {
 
     @Test
     void staticAndAnnouncedApplicationsOfOneNameShareAnUpstream() {
-        cluster.registry.staticApplications(List.of(fromFile("blog", ApplicationProtocol.HTTP, "a.example.com")));
+        cluster.registry.setStaticApplications(List.of(fromFile("blog", ApplicationProtocol.HTTP, "a.example.com")));
         cluster.backend("web", http("blog", "a.example.com"));
         assertThat(cluster.endpoints("blog")).containsExactly("static", "web");
         assertThat(cluster.routes()).hasSize(1);
@@ -104,7 +104,7 @@ class RegistryRoutingTest {
     @Test
     void theConfigurationComesBeforeApplicationFiles() {
         cluster.backend("web", Definitions.file("blog", "a.example.com/", Definitions.OPEN, 1));
-        cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
+        cluster.registry.setStaticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
                 .containsExactly(

@@ -144,7 +144,7 @@ class RegistryRulesTest {
     void onlyABackendInATunnelMayRewriteTheHostToLocalhost() {
         cluster.limited("home", TOKEN);
         InetAddress tunnel = TunnelAddress.of(1);
-        cluster.registry.announced(
+        cluster.registry.applyAnnouncement(
                 cluster.member("home"),
                 new Announcement(
                         100, tunnel.getHostAddress(), List.of(blog(3000, "{'rewrite': {'host': 'localhost'}}"))),

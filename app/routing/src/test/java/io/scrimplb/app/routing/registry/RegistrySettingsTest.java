@@ -80,7 +80,7 @@ final class RegistrySettingsTest {
     void anApplicationThatRepeatsTheDefaultPolicyGetsItWithItsParameters() throws Exception {
         LoadedConfig config = new ConfigLoader(new ConfigSchema(List.of()), Map.of("SCRIMP_STICKY", "true"), List.of())
                 .load(new LoadRequest(Optional.empty(), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
-        cluster.registry.policy(TestCluster.policy(new ClaimPolicy(
+        cluster.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
                 TestCluster.LISTEN_PORTS,
                 List.of(),
                 TestCluster.DEFAULT_PORT,

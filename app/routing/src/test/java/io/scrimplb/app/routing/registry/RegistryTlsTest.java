@@ -64,14 +64,14 @@ class RegistryTlsTest {
                 CertificateSource.FILE,
                 List.of(CertificateEntry.of(new CertificateSpec(
                         "chain.pem", issued.chain(), issued.pair().getPrivate()))));
-        cluster.registry.policy(policy(ON, 443));
-        cluster.registry.material(board.material());
+        cluster.registry.setPolicy(policy(ON, 443));
+        cluster.registry.setTlsMaterial(board.material());
         return cluster;
     }
 
     @Test
     void http3IsAProblemUntilAPortHasTls() {
-        cluster.registry.policy(
+        cluster.registry.setPolicy(
                 policy(new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), 443, true, true), 80));
         cluster.registry.spec();
         assertThat(cluster.registry.status().problems())
@@ -79,7 +79,7 @@ class RegistryTlsTest {
                 .containsExactly(
                         "http3 No certificates are configured. HTTP/3 is not served, because it needs HTTPS. Turn on 'acme', or list certificate files under 'certificates'.");
 
-        cluster.registry.policy(
+        cluster.registry.setPolicy(
                 policy(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, true), 443));
 
         assertThat(cluster.registry.spec().tls().http3()).isTrue();
@@ -155,7 +155,7 @@ class RegistryTlsTest {
         RegistryPolicy nobodyTrusted = policy(ON, 443);
         RegistryPolicy.Forwarding plain = nobodyTrusted.forwarding();
 
-        cluster.registry.policy(new RegistryPolicy(
+        cluster.registry.setPolicy(new RegistryPolicy(
                 nobodyTrusted.claims(),
                 nobodyTrusted.retention(),
                 new RegistryPolicy.Forwarding(
@@ -217,9 +217,9 @@ class RegistryTlsTest {
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
         assertThat(cluster.routes()).containsExactly("443 a.test / blog");
 
-        cluster.registry.policy(policy(ListenerTlsPolicy.OFF, 8080));
+        cluster.registry.setPolicy(policy(ListenerTlsPolicy.OFF, 8080));
         board.replace(CertificateSource.FILE, List.of());
-        cluster.registry.material(board.material());
+        cluster.registry.setTlsMaterial(board.material());
         assertThat(listeners()).containsExactly("8080 http");
         assertThat(cluster.registry.spec().tls().certificates()).isEmpty();
         assertThat(cluster.routes()).containsExactly("8080 a.test / blog");
@@ -227,7 +227,7 @@ class RegistryTlsTest {
 
     @Test
     void aListenerOn443WithoutACertificateGetsASelfSignedOneAndAWarning() {
-        cluster.registry.material(board.material());
+        cluster.registry.setTlsMaterial(board.material());
         cluster.backend("web", httpAt(443, "blog", "a.example.com"));
         assertThat(listeners()).containsExactly("443 https", "8080 http");
         assertThat(cluster.registry.spec().tls().certificates())
@@ -241,8 +241,8 @@ class RegistryTlsTest {
 
     @Test
     void untilTheFirstCertificateArrivesTheSelfSignedOneServes() {
-        cluster.registry.policy(policy(ON, 443));
-        cluster.registry.material(board.material());
+        cluster.registry.setPolicy(policy(ON, 443));
+        cluster.registry.setTlsMaterial(board.material());
         cluster.backend("web", http("blog", "a.example.com"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
         assertThat(cluster.problems()).singleElement().asString().contains("No certificate can be used yet");
@@ -305,7 +305,7 @@ class RegistryTlsTest {
 
     @Test
     void tlsApplicationsGetTheHttpsPortOrTheirOwnWithoutCertificates() {
-        cluster.registry.material(board.material());
+        cluster.registry.setTlsMaterial(board.material());
         cluster.backend("web", http("blog", "a.test"), tls("db", null, "db.test"), tls("queue", 8500, "q.test"));
         assertThat(listeners()).containsExactly("443 https", "8080 http", "8500 https");
         assertThat(passthroughs()).containsExactly("443 db.test db", "8500 q.test queue");
@@ -394,7 +394,7 @@ class RegistryTlsTest {
 
     private void createLocalCa() {
         board.markLocalRootPublished();
-        cluster.registry.material(board.material());
+        cluster.registry.setTlsMaterial(board.material());
     }
 
     @Test
@@ -409,7 +409,7 @@ class RegistryTlsTest {
         assertThat(cluster.registry.plan().certificateHosts()).containsOnlyKeys("nas.lan");
         assertThat(cluster.problems()).isEmpty();
 
-        cluster.registry.policy(
+        cluster.registry.setPolicy(
                 policy(new ListenerTlsPolicy(false, Set.of(443), OptionalInt.empty(), 443, true, false), 8080));
         assertThat(listeners()).containsExactly("8080 http");
     }

@@ -83,7 +83,7 @@ class RegistryTokenTest {
     @Test
     void byDefaultATokenGetsAnUnusualPortOnlyIfItNamesIt() {
         TestCluster usual = new TestCluster(List.of());
-        usual.registry.policy(TestCluster.policy(new ClaimPolicy(
+        usual.registry.setPolicy(TestCluster.policy(new ClaimPolicy(
                 List.of(), List.of(), 8080, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF, Optional.empty())));
         usual.limited("named", ports(PortRange.of(2222)), httpAt(2222, "git", "git.example.com"));
         usual.limited("unnamed", domains("*"), httpAt(22, "ssh", "ssh.example.com"));

@@ -37,7 +37,7 @@ final class RegistryTunnelTest {
 
     private void throughTunnel(Application... applications) {
         InetAddress tunnel = TunnelAddress.of(1);
-        cluster.registry.announced(
+        cluster.registry.applyAnnouncement(
                 cluster.member("pi"),
                 new Announcement(1, tunnel.getHostAddress(), List.of(applications)),
                 new MemberFacts(Claims.UNLIMITED, Optional.of(tunnel)));

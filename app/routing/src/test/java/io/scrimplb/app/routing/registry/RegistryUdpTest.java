@@ -40,7 +40,7 @@ final class RegistryUdpTest {
 
     private void configure(boolean http3, Optional<InetSocketAddress> nameServer) {
         var tls = new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.empty(), 443, true, http3);
-        cluster.registry.policy(new RegistryPolicy(
+        cluster.registry.setPolicy(new RegistryPolicy(
                 new ClaimPolicy(
                         TestCluster.LISTEN_PORTS, List.of(), 443, ApplicationDefaults.BUILT_IN, tls, Optional.empty()),
                 RegistryPolicy.Retention.defaults(),
@@ -142,7 +142,7 @@ final class RegistryUdpTest {
 
     @Test
     void onlyAUdpPortOfTheLoadBalancerIsALoop() {
-        cluster.registry.policy(TestCluster.forbidding(new InetSocketAddress("127.0.0.1", 3000)));
+        cluster.registry.setPolicy(TestCluster.forbidding(new InetSocketAddress("127.0.0.1", 3000)));
         cluster.backendAt(
                 "a",
                 "127.0.0.1",
@@ -181,11 +181,11 @@ final class RegistryUdpTest {
     @Test
     void theEndpointOfAnAwayBackendServesWithoutAConnectionToIt() {
         cluster.backend("a", udp("vpn", 8500)).leave("a");
-        assertThat(cluster.registry.endpointsToCheck()).isEmpty();
+        assertThat(cluster.registry.takeEndpointsToCheck()).isEmpty();
 
         cluster.pass(Duration.ofHours(1));
         assertThat(cluster.endpoints("vpn")).hasSize(1);
-        assertThat(cluster.registry.endpointsToCheck()).isEmpty();
+        assertThat(cluster.registry.takeEndpointsToCheck()).isEmpty();
         assertThat(cluster.problems()).singleElement().asString().doesNotContain("cannot be reached");
 
         cluster.pass(Duration.ofDays(1));

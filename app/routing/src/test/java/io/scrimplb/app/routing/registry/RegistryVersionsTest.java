@@ -61,7 +61,7 @@ class RegistryVersionsTest {
         cluster.pass(Duration.ofHours(1));
         assertThat(upstream().split().waits("2.5.1")).isTrue();
 
-        cluster.registry.endpointsToCheck();
+        cluster.registry.takeEndpointsToCheck();
         cluster.registry.checked(cluster.endpoint("a"), false);
         assertThat(upstream().endpoints()).extracting(EndpointSpec::version).containsExactly("2.5.1");
     }
@@ -137,13 +137,13 @@ class RegistryVersionsTest {
     void aLoadBalancerAdoptsADeadBackendThatItKnewOnlyFromOthers() {
         cluster.backendAt("a", "127.0.0.1", catalog("2.4.2", null));
         Registry joined = cluster.restarted();
-        joined.view(cluster.currentView());
-        joined.announced(
+        joined.applyView(cluster.currentView());
+        joined.applyAnnouncement(
                 cluster.member("a"),
                 new Announcement(1, null, List.of(catalog("2.4.2", null))),
                 new MemberFacts(Claims.UNLIMITED, Optional.empty()));
         cluster.leave("a");
-        joined.view(cluster.currentView());
+        joined.applyView(cluster.currentView());
 
         joined.adopt(cluster.registry.awayInUse());
 

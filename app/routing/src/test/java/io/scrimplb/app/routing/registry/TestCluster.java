@@ -179,7 +179,7 @@ public final class TestCluster {
      * @param suspected names of suspected members
      */
     public Registry.ViewOutcome see(String... suspected) {
-        return registry.view(currentView(suspected));
+        return registry.applyView(currentView(suspected));
     }
 
     public Registry.ViewOutcome joinBackends(String... names) {
@@ -231,7 +231,7 @@ public final class TestCluster {
 
     public void announceTo(Registry other, String name, Claims claims, Application... applications) {
         Member member = everSeen.get(name);
-        other.announced(
+        other.applyAnnouncement(
                 member,
                 new Announcement(revisions.getOrDefault(name, 1L), null, List.of(applications)),
                 new MemberFacts(claims, Optional.ofNullable(member.address().getAddress())));
@@ -240,7 +240,7 @@ public final class TestCluster {
     /** A backend's whole host fails, so nothing there accepts connections. */
     public void die(String name) {
         leave(name);
-        registry.endpointsToCheck();
+        registry.takeEndpointsToCheck();
         registry.checked(endpoint(name), false);
     }
 
@@ -278,7 +278,7 @@ public final class TestCluster {
     public boolean announce(String name, Claims claims, Announcement announcement) {
         Member member = everSeen.get(name);
         InetAddress seen = seenAt.getOrDefault(name, member.address().getAddress());
-        return registry.announced(member, announcement, new MemberFacts(claims, Optional.ofNullable(seen)));
+        return registry.applyAnnouncement(member, announcement, new MemberFacts(claims, Optional.ofNullable(seen)));
     }
 
     /** Joins a backend with a join token, and announces its applications. */
@@ -333,7 +333,7 @@ public final class TestCluster {
                 config.staticBackends(),
                 config.acmeEmail(),
                 lineages));
-        registry.policy(policyInForce);
+        registry.setPolicy(policyInForce);
     }
 
     /** Runs {@code scrimp remove} on a machine. */

@@ -22,14 +22,14 @@ final class PathChoiceTest {
 
     @BeforeEach
     void announce() {
-        path.endpoints(Set.of(SHOP, BLOG));
+        path.setEndpoints(Set.of(SHOP, BLOG));
     }
 
     /** Lets time pass, and returns the ports that were probed. */
     private List<Integer> probedIn(int time, Set<Integer> failing, IntFunction<Answer> answers) {
         List<Integer> probed = new ArrayList<>();
         for (long end = seconds + time; seconds < end; seconds++) {
-            for (int port : path.due(failing::contains, TimeUnit.SECONDS.toNanos(seconds))) {
+            for (int port : path.takeDue(failing::contains, TimeUnit.SECONDS.toNanos(seconds))) {
                 probed.add(port);
                 path.answered(port, answers.apply(port));
             }
@@ -88,7 +88,7 @@ final class PathChoiceTest {
     void onlyANewPortIsProbedUnlessTheAddressIsNew() {
         goDirect();
 
-        path.endpoints(Set.of(SHOP, 9000));
+        path.setEndpoints(Set.of(SHOP, 9000));
         assertThat(direct()).containsExactly(SHOP);
         assertThat(probedIn(1, Set.of(), port -> Answer.DIRECTLY)).containsExactly(9000);
 
@@ -101,7 +101,7 @@ final class PathChoiceTest {
     void endpointsBeyondTheLimitStayInTheTunnelAndMoveNoOther() {
         goDirect();
 
-        path.endpoints(IntStream.range(8000, 8200).boxed().collect(Collectors.toSet()));
+        path.setEndpoints(IntStream.range(8000, 8200).boxed().collect(Collectors.toSet()));
         probedIn(100, Set.of(), port -> Answer.DIRECTLY);
 
         assertThat(direct()).hasSize(PathChoice.MAX_PROBED).contains(SHOP, BLOG);

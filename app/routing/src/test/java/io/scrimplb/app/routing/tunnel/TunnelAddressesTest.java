@@ -30,7 +30,7 @@ final class TunnelAddressesTest {
 
     private Optional<InetAddress> join(String id, String name, Claims rights) {
         present.add(id);
-        return addresses.of(member(id, name), rights, present);
+        return addresses.assign(member(id, name), rights, present);
     }
 
     @Test
@@ -41,7 +41,7 @@ final class TunnelAddressesTest {
         assertThat(TunnelAddress.is(first)).isTrue();
         assertThat(join("run-2", "pi", SHOP)).contains(first);
         assertThat(removed).as("the last run finishes its requests").isEmpty();
-        assertThat(new TunnelAddresses(id -> {}).of(member("run-3", "pi"), SHOP, Set.of()))
+        assertThat(new TunnelAddresses(id -> {}).assign(member("run-3", "pi"), SHOP, Set.of()))
                 .contains(first);
     }
 

@@ -207,7 +207,7 @@ final class TunnelledBackendsTest {
         assertThat(vpn.applicationPort()).isEqualTo(shop.applicationPort());
         pi.address = Optional.of(TunnelAddress.of(1));
 
-        pi.path.due(paths -> false, 0).forEach(paths -> pi.path.answered(paths, PathChoice.Answer.DIRECTLY));
+        pi.path.takeDue(paths -> false, 0).forEach(paths -> pi.path.answered(paths, PathChoice.Answer.DIRECTLY));
         List<Application> passed = new ArrayList<>();
         pi.announceTo(new AnnouncementEvents() {
             @Override
@@ -229,7 +229,7 @@ final class TunnelledBackendsTest {
         TunnelledBackend pi = backend(new Announcement(1, HOME, both, false, TunnelMode.AUTO), HOME);
         pi.address = Optional.of(TunnelAddress.of(1));
 
-        pi.path.answered(pi.path.due(paths -> false, 0).get(0), PathChoice.Answer.DIRECTLY);
+        pi.path.answered(pi.path.takeDue(paths -> false, 0).get(0), PathChoice.Answer.DIRECTLY);
 
         assertThat(pi.isDirect()).isTrue();
     }
@@ -311,6 +311,6 @@ final class TunnelledBackendsTest {
 
         pi.announced(announcement, facts, SELF.name());
 
-        assertThat(pi.path.due(any -> false, 0)).hasSize(probed ? 1 : 0);
+        assertThat(pi.path.takeDue(any -> false, 0)).hasSize(probed ? 1 : 0);
     }
 }

@@ -71,7 +71,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
             ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
         ApplicationDirectoryWatcher watcher = new ApplicationDirectoryWatcher(directory, files, consumer);
         consumer.accept(watcher.last);
-        watcher.worker.every(GATHER, watcher::poll);
+        watcher.worker.repeat(GATHER, watcher::poll);
         return watcher;
     }
 

@@ -92,18 +92,18 @@ public final class ApplicationLabels {
                     || LocalTargetSchema.CONTAINER.matches(parts[0])
                     || LocalTargetSchema.FILES.matches(parts[0])
                     || SleepSchema.UNIT.matches(parts[0])) {
-                problem(
+                addProblem(
                         Values.join(ROOT, label),
                         "cannot be set by a label, because it would give access to resources outside the"
                                 + " container; remove it");
             } else if (parts.length > MAX_PARTS) {
-                problem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
+                addProblem(Values.join(ROOT, label), "has more than " + MAX_PARTS + " parts");
             } else if (value.isBlank()) {
                 // An empty label usually comes from an undefined variable in a Compose file. Ignoring the label would
                 // be unsafe: the application might lose its filters or be served on every domain.
-                problem(Values.join(ROOT, label), "is empty; give it a value, or remove it");
+                addProblem(Values.join(ROOT, label), "is empty; give it a value, or remove it");
             } else if (plain.put(key, value) != null) {
-                problem(Values.join(ROOT, label), "is set twice; remove one");
+                addProblem(Values.join(ROOT, label), "is set twice; remove one");
             }
         });
         return node(TYPE, plain, ROOT);
@@ -134,7 +134,7 @@ public final class ApplicationLabels {
         String own = below.get("");
         if (own != null) {
             if (below.size() > 1) {
-                problem(
+                addProblem(
                         path,
                         "is set both as a whole (in one label) and key by key (in separate labels); use only one form");
             }
@@ -196,7 +196,7 @@ public final class ApplicationLabels {
                 .orElseGet(() -> new Scalar(origin, ConfigNode.Kind.REPORTED, ""));
     }
 
-    private void problem(String path, String message) {
+    private void addProblem(String path, String message) {
         problems.add(origin, QuotedText.line(path), message);
     }
 }

@@ -257,7 +257,7 @@ public final class HandoverServer implements AutoCloseable {
      * logged but does not undo the handover, since the new process is already serving. Each client's next datagram then
      * starts a new flow.
      */
-    private void passOn(DatagramHandover datagrams, String name) {
+    private void transferFlows(DatagramHandover datagrams, String name) {
         try {
             if (!datagrams.descriptors().isEmpty()) {
                 DescriptorSocket.send(receiver(name), datagrams.descriptors(), DescriptorSocket.PASSING);
@@ -281,7 +281,7 @@ public final class HandoverServer implements AutoCloseable {
             // Stop listening on the handover socket, so that the new process can bind it.
             stopListening();
             connection.send(HandoverConnection.GOODBYE, datagrams.describe());
-            passOn(datagrams, ready.to());
+            transferFlows(datagrams, ready.to());
             log.info("process {} has taken over", successor);
             process.replaced(served);
             return true;

@@ -27,7 +27,7 @@ public final class ServiceManager {
      *
      * @param environment the environment variables of this process
      */
-    public static void ready(Map<String, String> environment) {
+    public static void notifyReady(Map<String, String> environment) {
         String address = environment.getOrDefault("NOTIFY_SOCKET", "");
         if (address.isBlank()) {
             return;

@@ -64,7 +64,7 @@ public final class MemorySaver {
             TimeUnit.SECONDS.sleep(TRIM_SECONDS);
             shrinkHeap();
             while (true) {
-                command("systemTrimNativeHeap");
+                runCommand("systemTrimNativeHeap");
                 TimeUnit.SECONDS.sleep(TRIM_SECONDS);
             }
         } catch (JMException | IOException | RuntimeException e) {
@@ -79,7 +79,7 @@ public final class MemorySaver {
         Path file = Files.createTempFile("scrimp-compiler", ".json");
         try {
             Files.writeString(file, NO_OPTIMIZING_COMPILER);
-            command("compilerDirectivesAdd", "\"" + file + "\"");
+            runCommand("compilerDirectivesAdd", "\"" + file + "\"");
         } finally {
             Files.delete(file);
         }
@@ -94,7 +94,7 @@ public final class MemorySaver {
     }
 
     /** Runs a {@code jcmd} command, given by the name of its operation in the DiagnosticCommand MBean. */
-    private static void command(String operation, String... arguments) throws JMException {
+    private static void runCommand(String operation, String... arguments) throws JMException {
         ManagementFactory.getPlatformMBeanServer()
                 .invoke(
                         new ObjectName("com.sun.management:type=DiagnosticCommand"),

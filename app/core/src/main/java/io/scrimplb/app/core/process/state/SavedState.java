@@ -180,7 +180,7 @@ public final class SavedState {
      * Drops the in-memory copy of the file to save memory. From now on, {@code text} supplies the content when needed.
      * This call does not write the file.
      */
-    public synchronized void holds(Supplier<String> text) {
+    public synchronized void setContentSource(Supplier<String> text) {
         latest = text;
     }
 
@@ -230,7 +230,7 @@ public final class SavedState {
 
     /** Rewrites the file periodically. This is for files that contain their own timestamp. */
     public void refreshEvery(Duration pause) {
-        worker.every(pause, () -> saveAgain(Duration.ZERO));
+        worker.repeat(pause, () -> saveAgain(Duration.ZERO));
     }
 
     private synchronized void saveAgain(Duration delay) {
@@ -289,7 +289,7 @@ public final class SavedState {
      * Turns off warnings about failures to read this file. Call this after logging that the whole state directory is
      * unusable.
      */
-    void unavailable() {
+    void muteReadWarnings() {
         unavailable = true;
     }
 

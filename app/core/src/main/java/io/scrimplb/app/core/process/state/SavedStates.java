@@ -93,7 +93,7 @@ public final class SavedStates implements AutoCloseable {
                             + " wait until the backends reconnect",
                     directory.path(),
                     IoErrorText.text(e));
-            files.forEach(SavedState::unavailable);
+            files.forEach(SavedState::muteReadWarnings);
         }
     }
 

@@ -98,7 +98,7 @@ public final class AccessControl implements Feature, ApiTokens {
 
     @Override
     public void open(FeatureContext context) {
-        identity.credentials().ifPresent(own -> own.revocations(table::isRevoked));
+        identity.credentials().ifPresent(own -> own.setRevocationCheck(table::isRevoked));
         context.addProblems(() -> isRevoked() ? List.of(CoreProblem.CREDENTIAL_REVOKED.of()) : List.of());
     }
 

@@ -26,7 +26,7 @@ class ServiceManagerTest {
         manager.bind(new DomainSocketAddress(path));
 
         Path pidFile = directory.resolve("pid");
-        ServiceManager.ready(Map.of("NOTIFY_SOCKET", path, "PIDFILE", pidFile.toString()));
+        ServiceManager.notifyReady(Map.of("NOTIFY_SOCKET", path, "PIDFILE", pidFile.toString()));
 
         ByteBuffer read = ByteBuffer.allocateDirect(100);
         int count = manager.recvFromDomainSocket(read, 0, read.capacity()).receivedAmount();
@@ -42,8 +42,9 @@ class ServiceManagerTest {
     void withoutAServiceManagerNothingIsSaid() {
         Path pidFile = directory.resolve("pid");
 
-        ServiceManager.ready(Map.of("PIDFILE", pidFile.toString()));
-        ServiceManager.ready(Map.of("NOTIFY_SOCKET", directory.resolve("nobody").toString()));
+        ServiceManager.notifyReady(Map.of("PIDFILE", pidFile.toString()));
+        ServiceManager.notifyReady(
+                Map.of("NOTIFY_SOCKET", directory.resolve("nobody").toString()));
 
         assertThat(pidFile).doesNotExist();
     }

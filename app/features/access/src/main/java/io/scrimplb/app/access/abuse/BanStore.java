@@ -66,7 +66,7 @@ final class BanStore {
         table = new BanTable(storage.values());
         purging.cancel();
         if (!storage.values().isEmpty()) {
-            purging = worker.every(PURGE_INTERVAL, storage::purge);
+            purging = worker.repeat(PURGE_INTERVAL, storage::purge);
         }
         changed.run();
     }

@@ -109,8 +109,8 @@ public final class Bans implements Feature {
                         .filter(address -> !address.isLoopbackAddress())
                         .collect(Collectors.toUnmodifiableSet()));
         store.open(context);
-        context.metrics().gauge(BANS, () -> count(false), "source", "operator");
-        context.metrics().gauge(BANS, () -> count(true), "source", "automatic");
+        context.metrics().addGauge(BANS, () -> count(false), "source", "operator");
+        context.metrics().addGauge(BANS, () -> count(true), "source", "automatic");
     }
 
     private void enforce() {
@@ -130,7 +130,7 @@ public final class Bans implements Feature {
      * Counts a failed login towards an automatic ban. Thread-safe and non-blocking.
      * @param client the client address as seen by the request's filters
      */
-    public void failedLogin(InetAddress client) {
+    public void countFailedLogin(InetAddress client) {
         LoadBalancerConfig settings = config.get();
         AutoBanConfig rule = settings.section(AutoBanConfig.class).orElse(null);
         // Ignore clients that must not be banned automatically. One of them is 0.0.0.0, the placeholder used when a

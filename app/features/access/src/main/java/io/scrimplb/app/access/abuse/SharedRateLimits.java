@@ -55,7 +55,7 @@ public final class SharedRateLimits implements Feature {
         // Handle reports on the receiving thread. Applying them is fast and lock-free, and queueing would delay them.
         topic.subscribe(Runnable::run, (from, report) -> rates.charge(report, nanoTime.getAsLong()));
         peers.watch(Runnable::run, view -> {
-            rates.others(view.others().size());
+            rates.setPeerCount(view.others().size());
             if (rates.hasLimits()) {
                 worker.execute(this::plan);
             }
@@ -65,7 +65,7 @@ public final class SharedRateLimits implements Feature {
     private void plan() {
         boolean needed = rates.hasLimits() && !peers.otherIds().isEmpty();
         if (needed && reporting == null) {
-            reporting = worker.every(ClientRates.REPORT_PERIOD, this::report);
+            reporting = worker.repeat(ClientRates.REPORT_PERIOD, this::report);
         } else if (!needed && reporting != null) {
             reporting.cancel();
             reporting = null;

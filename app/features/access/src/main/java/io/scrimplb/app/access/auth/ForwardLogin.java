@@ -144,7 +144,7 @@ final class ForwardLogin implements Login {
                 .toList();
         if (answer.status() < 300) {
             identify(answer.headers(), request);
-            passOn(cookies, request);
+            forwardCookies(cookies, request);
             return null;
         }
         // A ForwardRequest copies all the headers, and the memory budget does not count that copy. We therefore build
@@ -194,7 +194,7 @@ final class ForwardLogin implements Login {
     /**
      * Forwards renewed session cookies to the client, and disables caching so that they cannot leak to other clients.
      */
-    private static void passOn(List<HttpHeader> cookies, FilteredRequest request) {
+    private static void forwardCookies(List<HttpHeader> cookies, FilteredRequest request) {
         if (cookies.isEmpty()) {
             return;
         }

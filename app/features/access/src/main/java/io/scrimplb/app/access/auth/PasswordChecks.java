@@ -142,7 +142,7 @@ public final class PasswordChecks implements AutoCloseable {
         this.creditedNanos = nanoTime.getAsLong();
         new SecureRandom().nextBytes(key);
         for (Verdict verdict : Verdict.values()) {
-            counts.put(verdict, context.metrics().counter(PASSWORD_CHECKS, "result", KebabCase.of(verdict)));
+            counts.put(verdict, context.metrics().addCounter(PASSWORD_CHECKS, "result", KebabCase.of(verdict)));
         }
     }
 

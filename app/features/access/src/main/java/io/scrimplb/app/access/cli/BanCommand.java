@@ -75,7 +75,7 @@ public record BanCommand(CommandContext context) {
                 "Reads addresses from a file, one per line. Comments begin with '#' or ';'. Use '-' for standard"
                         + " input",
                 "--file");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             CommandSpecs.refuseTogether(spec, "--list", "--undo", "--for", "--file");
             CommandSpecs.refuseTogether(spec, "--undo", "--for");
             List<Network> all = new ArrayList<>(given(named));

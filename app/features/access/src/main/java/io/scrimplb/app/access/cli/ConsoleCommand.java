@@ -30,7 +30,7 @@ public record ConsoleCommand(CommandContext context) {
         OptionSpec role = CommandSpecs.text(
                 spec, "--role", "ROLE", "operator or viewer. Default: operator", ConsoleCommand::role);
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             var request = new SessionResources.LinkRequest(CommandSpecs.value(role));
             JsonNode link = context.loadBalancer(flags).post(SessionResources.TICKETS, request);
             if (json.getAsBoolean()) {
@@ -58,7 +58,7 @@ public record ConsoleCommand(CommandContext context) {
         context.out().flush();
         link.note().ifPresent(note -> context.err().println("Note: " + note));
         if (link.ticket().isPresent()) {
-            context.hint("\nThe link works once and expires in ten minutes.");
+            context.printHint("\nThe link works once and expires in ten minutes.");
         }
         link.sshForward()
                 .ifPresent(ports -> context.err()

@@ -31,7 +31,7 @@ public record HashPasswordCommand(CommandContext context) {
                 .hidden(true)
                 .build();
         spec.addPositional(arguments);
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             if (arguments.getValue() != null) {
                 throw new CommandFailure(
                         ExitCode.USAGE,

@@ -139,8 +139,8 @@ public final class ExternalLists implements AutoCloseable {
         this.allowedDirs = allowedDirs;
         this.heapBytes = heapBytes;
         this.changed = changed;
-        timer.every(TICK, this::startDueUpdates);
-        timer.every(Duration.ofMinutes(1), this::deleteUnusedCopies);
+        timer.repeat(TICK, this::startDueUpdates);
+        timer.repeat(Duration.ofMinutes(1), this::deleteUnusedCopies);
     }
 
     /**

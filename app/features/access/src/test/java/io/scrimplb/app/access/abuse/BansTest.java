@@ -89,7 +89,7 @@ class BansTest {
         }
 
         void fail(String client, int times) {
-            IntStream.range(0, times).forEach(i -> bans.failedLogin(address(client)));
+            IntStream.range(0, times).forEach(i -> bans.countFailedLogin(address(client)));
             pass(PROMISED);
         }
     }
@@ -472,7 +472,7 @@ class BansTest {
         answer(a.bans.unban(many, "test"));
         for (Network network : many) {
             IntStream.range(0, 3)
-                    .forEach(i -> a.bans.failedLogin(network.range().network()));
+                    .forEach(i -> a.bans.countFailedLogin(network.range().network()));
             fleet.run(1);
         }
         pass(PROMISED);

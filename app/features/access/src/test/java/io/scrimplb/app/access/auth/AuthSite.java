@@ -154,7 +154,7 @@ final class AuthSite implements AutoCloseable {
 
     synchronized AuthSite configure(String keys, ListenerTlsPolicy tls) throws IOException, ConfigException {
         LoadBalancerConfig config = load(directory, keys).config().loadBalancer();
-        cluster.registry.policy(new RegistryPolicy(
+        cluster.registry.setPolicy(new RegistryPolicy(
                 new ClaimPolicy(
                         config.allowedListenPorts(),
                         List.of(),

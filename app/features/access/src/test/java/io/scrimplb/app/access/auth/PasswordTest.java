@@ -164,7 +164,7 @@ final class PasswordTest {
             assertThat(site.get(place, ANNA).status()).isEqualTo(200);
         }
         assertThat(site.metrics
-                        .counter(PasswordChecks.PASSWORD_CHECKS, "result", "right")
+                        .addCounter(PasswordChecks.PASSWORD_CHECKS, "result", "right")
                         .sum())
                 .isOne();
 

@@ -119,7 +119,7 @@ public final class LocalCa implements AutoCloseable {
     /** Starts replication and renewal. Does not block. */
     public void open() {
         roots.shared().open(this::refresh);
-        worker.every(CHECK_INTERVAL, () -> {
+        worker.repeat(CHECK_INTERVAL, () -> {
             waitedForCluster = true;
             restored = Set.of();
             refresh();

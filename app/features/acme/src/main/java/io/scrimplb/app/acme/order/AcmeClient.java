@@ -238,7 +238,7 @@ final class AcmeClient {
     }
 
     /** Sets the contact email address for accounts created from now on. */
-    void contact(String address) {
+    void setContact(String address) {
         email = address;
     }
 }

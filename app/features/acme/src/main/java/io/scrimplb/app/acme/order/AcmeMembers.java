@@ -81,7 +81,7 @@ final class AcmeMembers {
      * Updates the list of peers after a change in cluster membership. Returns the IDs of the load balancers that have
      * left.
      */
-    List<String> view(PeerView view, Instant now) {
+    List<String> updateView(PeerView view, Instant now) {
         order = view.all();
         self = view.self().id();
         List<String> gone = view.left().stream().map(Member::id).toList();
@@ -116,7 +116,7 @@ final class AcmeMembers {
     }
 
     /** Returns the peers that are due for the periodic hello message, and resets their timers. */
-    List<String> dueForHello(Instant now) {
+    List<String> takeDueForHello(Instant now) {
         List<String> due = new ArrayList<>();
         others.forEach((id, other) -> {
             if (other.helloSentAt == null || !now.isBefore(other.helloSentAt.plus(REPEAT))) {

@@ -26,7 +26,7 @@ final class AcmeMetrics {
 
     AcmeMetrics(Metrics meters) {
         this.meters = meters;
-        meters.gauge(ACME_LEADS, () -> leads ? 1 : 0);
+        meters.addGauge(ACME_LEADS, () -> leads ? 1 : 0);
         List.of(ISSUED, FAILED, PUT_OFF).forEach(this::counter);
     }
 
@@ -35,7 +35,7 @@ final class AcmeMetrics {
      *
      * @param now whether this load balancer is currently in charge of ordering certificates
      */
-    void leads(boolean now) {
+    void setLeading(boolean now) {
         leads = now;
     }
 
@@ -45,6 +45,6 @@ final class AcmeMetrics {
     }
 
     private LongAdder counter(String result) {
-        return meters.counter(ACME_ORDERS, "result", result);
+        return meters.addCounter(ACME_ORDERS, "result", result);
     }
 }

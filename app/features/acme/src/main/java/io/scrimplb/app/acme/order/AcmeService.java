@@ -121,22 +121,22 @@ public final class AcmeService implements Feature {
 
     @Override
     public void start() {
-        workers.events().every(Duration.ZERO, TICK, this::tick);
+        workers.events().repeat(Duration.ZERO, TICK, this::tick);
     }
 
     /**
      * Sets the email address to use when registering an account with the CA, for example after the CA rejected the
      * previous address. Does not update an account that is already registered.
      */
-    public void contact(String email) {
-        client.contact(email);
+    public void setContact(String email) {
+        client.setContact(email);
     }
 
     /**
      * Called when this process replaces another on the same host. The old process has saved its certificates to disk,
      * so startup need not wait long for certificates from peers.
      */
-    public void replacesAnother() {
+    public void markReplacing() {
         wait.shorten();
     }
 
@@ -144,7 +144,7 @@ public final class AcmeService implements Feature {
         wait.viewChanged(!view.others().isEmpty());
         workers.events().execute(() -> {
             publisher.setAdvertisedAddress(view.self().address().getAddress());
-            sharing.view(view);
+            sharing.updateView(view);
             updateAwaited();
         });
         workers.events().execute(wait::viewHandled);
@@ -161,9 +161,9 @@ public final class AcmeService implements Feature {
      *
      * @param hosts maps each HTTPS host, in lower case, to the permissions of the application that serves it
      */
-    public void held(Map<String, Claims> hosts) {
+    public void setHosts(Map<String, Claims> hosts) {
         Map<String, Claims> now = Map.copyOf(hosts);
-        workers.events().execute(() -> publisher.held(now));
+        workers.events().execute(() -> publisher.setHosts(now));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class AcmeService implements Feature {
     public void applied(Collection<ChallengeSpec> challenges) {
         List<ChallengeSpec> now = List.copyOf(challenges);
         workers.events().execute(() -> {
-            state.challenges().shown(now);
+            state.challenges().setServed(now);
 
             updateAwaited();
         });
@@ -251,7 +251,7 @@ public final class AcmeService implements Feature {
         if (!anyone && wait.isAwaiting()) {
             publisher.refreshIfStale();
         }
-        wait.awaiting(anyone);
+        wait.setAwaiting(anyone);
     }
 
     private void updateProblems() {

@@ -127,7 +127,7 @@ final class AcmeState {
         return wanted;
     }
 
-    void wanted(WantedCertificates now) {
+    void setWanted(WantedCertificates now) {
         wanted = now;
     }
 

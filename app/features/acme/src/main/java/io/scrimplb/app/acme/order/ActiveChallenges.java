@@ -141,7 +141,7 @@ final class ActiveChallenges {
     }
 
     /** Records the exact set of challenges that the proxy is now serving. */
-    void shown(Collection<ChallengeSpec> now) {
+    void setServed(Collection<ChallengeSpec> now) {
         shown = new HashSet<>(now);
         completeWaiting();
     }

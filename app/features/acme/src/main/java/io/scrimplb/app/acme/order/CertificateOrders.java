@@ -79,7 +79,7 @@ final class CertificateOrders {
                 .isPresent();
         if (leader != leads) {
             leads = leader;
-            metrics.leads(leader);
+            metrics.setLeading(leader);
             LOG.info(leader ? "this load balancer orders certificates" : "another load balancer orders certificates");
         }
         if (!leader) {

@@ -44,7 +44,7 @@ final class CertificatePublisher {
      *
      * @param hosts maps each HTTPS host, in lower case, to the permissions of the application that serves it
      */
-    void held(Map<String, Claims> hosts) {
+    void setHosts(Map<String, Claims> hosts) {
         stale |= !hosts.equals(held);
         held = hosts;
     }
@@ -72,7 +72,7 @@ final class CertificatePublisher {
 
     /** Publishes the challenges immediately, because the CA or another load balancer is waiting for them. */
     void publishChallenges() {
-        registry.challenges(state.challenges().specs());
+        registry.setChallenges(state.challenges().specs());
     }
 
     /**
@@ -82,7 +82,7 @@ final class CertificatePublisher {
         stale = false;
         Set<String> files = registry.hostsOfValid(CertificateSource.FILE);
         Set<String> valid = state.certificates().validHosts(state.now());
-        state.wanted(WantedCertificates.of(
+        state.setWanted(WantedCertificates.of(
                         held.keySet(),
                         files,
                         valid,

@@ -145,8 +145,8 @@ final class CertificateSharing {
         replicated.open();
     }
 
-    void view(PeerView view) {
-        List<String> gone = state.members().view(view, state.now());
+    void updateView(PeerView view) {
+        List<String> gone = state.members().updateView(view, state.now());
         state.challenges().removeMembers(gone);
         otherAuthority.removeAll(gone);
         tick();
@@ -154,7 +154,7 @@ final class CertificateSharing {
 
     /** Sends the periodic hello messages, and resumes certificate orders that have finished waiting for peers. */
     void tick() {
-        for (String id : state.members().dueForHello(state.now())) {
+        for (String id : state.members().takeDueForHello(state.now())) {
             // An unanswered hello is normally resent. Do not resend it to a peer that seems to have automatic
             // certificates turned off, because such a peer never answers.
             boolean once = state.members().nonParticipants(state.now()).contains(id);

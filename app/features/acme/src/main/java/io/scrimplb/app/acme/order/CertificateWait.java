@@ -75,7 +75,7 @@ final class CertificateWait {
      *
      * @param anyone whether any other load balancer may still send certificates
      */
-    synchronized void awaiting(boolean anyone) {
+    synchronized void setAwaiting(boolean anyone) {
         awaiting = anyone;
     }
 

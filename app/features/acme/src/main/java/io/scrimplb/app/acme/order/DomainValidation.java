@@ -98,13 +98,13 @@ final class DomainValidation {
             throw OrderFailure.authority("the authorization is " + authorization.getStatus());
         }
         switch (type) {
-            case DNS_01 -> byDns(authorization);
-            case TLS_ALPN_01 -> byAlpn(authorization);
-            case HTTP_01, AUTO -> byHttp(authorization);
+            case DNS_01 -> validateByDns(authorization);
+            case TLS_ALPN_01 -> validateByAlpn(authorization);
+            case HTTP_01, AUTO -> validateByHttp(authorization);
         }
     }
 
-    private void byHttp(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+    private void validateByHttp(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
         Http01Challenge challenge = offered(authorization, Http01Challenge.class);
         SharedChallenge.Http shown = new SharedChallenge.Http(host, challenge.getToken(), challenge.getAuthorization());
         try {
@@ -133,7 +133,7 @@ final class DomainValidation {
         }
     }
 
-    private void byAlpn(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+    private void validateByAlpn(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
         TlsAlpn01Challenge challenge = offered(authorization, TlsAlpn01Challenge.class);
         SharedChallenge.Alpn shown = SharedChallenge.Alpn.of(host, challenge.getAcmeValidation());
         try {
@@ -144,7 +144,7 @@ final class DomainValidation {
         }
     }
 
-    private void byDns(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
+    private void validateByDns(Authorization authorization) throws AcmeException, OrderFailure, InterruptedException {
         Dns01Challenge challenge = offered(authorization, Dns01Challenge.class);
         DnsSolver.Proof proof = null;
         try {

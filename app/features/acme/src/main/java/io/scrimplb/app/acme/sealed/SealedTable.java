@@ -77,7 +77,7 @@ public final class SealedTable<V extends SealedTable.Entry<V>> implements TableS
             return box.publicKey();
         });
         peers.watch(worker, view -> greetPeers());
-        worker.every(GREETING_INTERVAL, this::greetPeers);
+        worker.repeat(GREETING_INTERVAL, this::greetPeers);
         replicated.acceptOnlyFrom(isTrusted);
         replicated.onComparisonEnd(listener);
         replicated.open();

@@ -33,7 +33,7 @@ class AcmeMembersTest {
         PeerView view = PeerView.of(
                 new ClusterView(all.get(ids.indexOf(self)), all, Set.of()), lastViews.getOrDefault(members, List.of()));
         lastViews.put(members, view.others());
-        return members.view(view, now);
+        return members.updateView(view, now);
     }
 
     @Test
@@ -86,9 +86,9 @@ class AcmeMembersTest {
         AcmeMembers members = new AcmeMembers();
         view(members, List.of("a", "self"), "self", NOW);
 
-        assertThat(members.dueForHello(NOW)).containsExactly("a");
-        assertThat(members.dueForHello(NOW.plusSeconds(30))).isEmpty();
-        assertThat(members.dueForHello(NOW.plusSeconds(61))).containsExactly("a");
+        assertThat(members.takeDueForHello(NOW)).containsExactly("a");
+        assertThat(members.takeDueForHello(NOW.plusSeconds(30))).isEmpty();
+        assertThat(members.takeDueForHello(NOW.plusSeconds(61))).containsExactly("a");
     }
 
     @Test

@@ -81,7 +81,7 @@ class AcmeServiceTest {
 
     @Test
     void aProcessThatReplacesAnotherDoesNotWaitForOneThatIsGone() throws Exception {
-        service.replacesAnother();
+        service.markReplacing();
         view(OTHER, SELF);
         view(SELF);
 

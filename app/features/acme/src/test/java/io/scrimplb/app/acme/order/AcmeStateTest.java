@@ -48,7 +48,8 @@ class AcmeStateTest {
     @Test
     void aPendingKeyIsRemovedWithANewCertificateOrAnUnwantedHost() {
         AcmeState state = state(directory);
-        state.wanted(new WantedCertificates(new TreeSet<>(Set.of("a.example.com", "b.example.com")), new TreeMap<>()));
+        state.setWanted(
+                new WantedCertificates(new TreeSet<>(Set.of("a.example.com", "b.example.com")), new TreeMap<>()));
         for (String host : List.of("a.example.com", "b.example.com", "c.example.com")) {
             state.pendingKeys().put(host, "https://authority.example/1", P256.generate());
         }

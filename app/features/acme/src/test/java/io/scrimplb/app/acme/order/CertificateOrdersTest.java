@@ -140,13 +140,13 @@ class CertificateOrdersTest {
                 directory);
         InstantSource source = () -> now;
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
-        state.wanted(new WantedCertificates(new TreeSet<>(List.of(hosts)), new TreeMap<>()));
+        state.setWanted(new WantedCertificates(new TreeSet<>(List.of(hosts)), new TreeMap<>()));
         Peers peers = new Peers();
         Set<InetAddress> own = Set.of(new InetSocketAddress("203.0.113.7", 0).getAddress());
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), () -> own, () -> {});
         network = new SimulatedNetwork();
-        network.join("a", peers).watch(Runnable::run, sharing::view);
+        network.join("a", peers).watch(Runnable::run, sharing::updateView);
         CertificatePublisher publisher =
                 new CertificatePublisher(new CertificateRegistry(source.withZone(ZoneOffset.UTC)), state, settings);
         return new CertificateOrders(

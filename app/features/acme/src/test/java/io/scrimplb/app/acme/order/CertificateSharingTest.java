@@ -61,14 +61,14 @@ class CertificateSharingTest {
             state.load();
             sharing = new CertificateSharing(
                     state, authorityName, process.peers, process.roster, worker, Set::of, () -> changed = true);
-            process.peers.watch(worker, sharing::view);
+            process.peers.watch(worker, sharing::updateView);
             sharing.open(request ->
                     CompletableFuture.completedFuture(new PreflightCheck.Result(PreflightCheck.Outcome.OURS, "")));
-            worker.every(Duration.ofMillis(250), sharing::tick);
+            worker.repeat(Duration.ofMillis(250), sharing::tick);
         }
 
         void show() {
-            state.challenges().shown(state.challenges().specs());
+            state.challenges().setServed(state.challenges().specs());
         }
 
         void issue(IssuedCertificate certificate) {

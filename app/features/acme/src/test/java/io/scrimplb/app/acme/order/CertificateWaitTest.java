@@ -44,9 +44,9 @@ class CertificateWaitTest {
         wait.viewChanged(true);
         wait.viewHandled();
 
-        wait.awaiting(false);
+        wait.setAwaiting(false);
         assertThat(wait.tryToEnd()).isTrue();
-        wait.awaiting(true);
+        wait.setAwaiting(true);
         assertThat(wait.tryToEnd()).isTrue();
     }
 
@@ -54,13 +54,13 @@ class CertificateWaitTest {
     void oneThatWasAloneForLongWaitsForTheFirstOtherLoadBalancer() {
         CertificateWait wait = start();
         wait.viewChanged(false);
-        wait.awaiting(false);
+        wait.setAwaiting(false);
         wait.viewHandled();
         pass(60);
 
         wait.viewChanged(true);
         assertThat(wait.tryToEnd()).isFalse();
-        wait.awaiting(true);
+        wait.setAwaiting(true);
         wait.viewHandled();
         pass(29);
         assertThat(wait.tryToEnd()).isFalse();

@@ -54,7 +54,7 @@ class EarlyRenewalsTest {
                 Optional.empty(),
                 directory);
         state = new AcmeState(new StateDirectory(directory), source.withZone(ZoneOffset.UTC));
-        state.wanted(new WantedCertificates(new TreeSet<>(List.of(HOST)), new TreeMap<>()));
+        state.setWanted(new WantedCertificates(new TreeSet<>(List.of(HOST)), new TreeMap<>()));
         Peers peers = new Peers();
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), Set::of, () -> {});

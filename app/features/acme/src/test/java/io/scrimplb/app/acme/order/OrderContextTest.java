@@ -41,7 +41,7 @@ class OrderContextTest {
         CertificateSharing sharing = new CertificateSharing(
                 state, "authority", peers, Rosters.of(peers), workers.events(), () -> Set.of(own), () -> {});
         SimulatedNetwork network = new SimulatedNetwork();
-        network.join("a", peers).watch(Runnable::run, sharing::view);
+        network.join("a", peers).watch(Runnable::run, sharing::updateView);
         network.join("b", new Peers());
         state.members().helloReceived("b", SealedBox.publicKey(new SealedBox().publicKey()), Set.of(others));
 

@@ -107,7 +107,7 @@ public final class Announcer implements Feature, MembershipEvents {
         this.audience = audience;
         this.addresses = addresses;
         this.local = local;
-        this.checks = new ApplicationChecks(conditions::ready, local);
+        this.checks = new ApplicationChecks(conditions::setReady, local);
         this.probe = new ApplicationProbe(addresses::of, this::located, Prober::probeAll, Worker.named("probe"));
     }
 
@@ -234,8 +234,8 @@ public final class Announcer implements Feature, MembershipEvents {
      * Runs a short task once a second until this process leaves the cluster. The task runs on the thread that measures
      * the machine's load.
      */
-    public void everySecond(Runnable task) {
-        hostLoad.every(Duration.ofSeconds(1), task);
+    public void runEverySecond(Runnable task) {
+        hostLoad.repeat(Duration.ofSeconds(1), task);
     }
 
     boolean mayBeStopped(Application endpoint) {
@@ -273,7 +273,7 @@ public final class Announcer implements Feature, MembershipEvents {
             // measurement.
             return;
         }
-        conditions.announced(
+        conditions.setAnnounced(
                 next.applications().stream().map(Application::identity).toList());
         probe.check(
                 next.applications().stream()
@@ -287,7 +287,7 @@ public final class Announcer implements Feature, MembershipEvents {
         if (!measuring) {
             measuring = true;
             HostLoadMeter meter = new HostLoadMeter();
-            hostLoad.every(
+            hostLoad.repeat(
                     HostLoadMeter.INTERVAL,
                     () -> meter.untilNextMeasurement(isAlone()),
                     () -> meter.measure().ifPresent(conditions::load));
@@ -301,7 +301,7 @@ public final class Announcer implements Feature, MembershipEvents {
 
     /** Tells the load balancers which directories and Unix sockets are unusable, if that has changed. */
     void reportFailingTargets() {
-        conditions.failing(local.failing());
+        conditions.setFailing(local.failing());
     }
 
     private synchronized void located(Map<Application, InetSocketAddress> places) {
@@ -358,8 +358,8 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     private void send(BackendCondition condition) {
-        drains.asked(condition.drain());
-        audience.membership().ifPresent(joined -> joined.condition(condition));
+        drains.setRequest(condition.drain());
+        audience.membership().ifPresent(joined -> joined.reportCondition(condition));
         Set<String> drained =
                 condition.drain().isPresent() ? condition.drain().get().applications() : Set.of();
         if (!drained.equals(reportedDrained)) {
@@ -398,7 +398,7 @@ public final class Announcer implements Feature, MembershipEvents {
      */
     public void drain(Duration limit) {
         log.info("shutting down; waiting up to {} s for requests in flight to finish", limit.toSeconds());
-        goodbye();
+        announceDeparture();
         conditions.leave();
         try {
             DrainStatus left = drains.awaitLeave(limit, tunnelled);
@@ -411,7 +411,7 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     /** Tells the load balancers that this process is about to leave, so that they prefer other endpoints. Returns at once. */
-    public void goodbye() {
+    public void announceDeparture() {
         stopWatching();
         publish(offered.goodbye());
     }

@@ -61,7 +61,7 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
     public void start() {
         if (role == Role.BACKEND && mode != TunnelMode.OFF) {
             create();
-            metrics.gauge(AppMetrics.TUNNELS, this::count);
+            metrics.addGauge(AppMetrics.TUNNELS, this::count);
         }
     }
 
@@ -73,7 +73,7 @@ public final class ApplicationTunnels implements Feature, MembershipEvents {
      * Records whether this process hosts any applications. A load balancer without applications opens no tunnels to its
      * peers.
      */
-    synchronized void offers(boolean any) {
+    synchronized void setOffering(boolean any) {
         if (any != offering) {
             offering = any;
             viewChanged(cluster.get().view());

@@ -79,7 +79,7 @@ record DeployHost(
         ConditionReports conditions = announcer.drains().reports();
         // An application that has just started may still be listed as failing. Refresh the list before telling the load
         // balancers to resume sending requests.
-        conditions.failing(local.failing());
+        conditions.setFailing(local.failing());
         conditions.hold(modes, failedToStart);
     }
 

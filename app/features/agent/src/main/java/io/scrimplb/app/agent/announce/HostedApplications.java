@@ -123,8 +123,8 @@ public final class HostedApplications {
         this.changes =
                 new ApplicationChanges(applicationFiles, state, announcer, deploys, containers, audience::membership);
         offered.onDefinitions(deploys::definitionsChanged);
-        announcer.onAnnounced(
-                () -> tunnels.offers(!announcer.announcement().applications().isEmpty()));
+        announcer.onAnnounced(() ->
+                tunnels.setOffering(!announcer.announcement().applications().isEmpty()));
     }
 
     /** Updates the applications from a reloaded configuration. */

@@ -139,7 +139,7 @@ final class OwnProblems implements Feature, MembershipEvents {
         // need them again.
         if (moved || !next.equals(sent)) {
             audience.membership().ifPresent(joined -> {
-                joined.problems(next);
+                joined.reportProblems(next);
                 sent = next;
             });
         }

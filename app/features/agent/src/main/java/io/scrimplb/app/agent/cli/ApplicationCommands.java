@@ -76,7 +76,7 @@ public record ApplicationCommands(CommandContext context) {
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ApplicationFlag flag = parse(written.getValue());
             String name = ApplicationVersion.nameIn(flag.name());
             AdminClient process = search(flags).one().orElseThrow();
@@ -157,7 +157,7 @@ public record ApplicationCommands(CommandContext context) {
                 "code 3 means that the file is invalid and the application was not changed.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             String name = QuotedText.line(named.getValue());
             String refused = name + " was not changed: ";
             ProcessSearch search = search(flags);
@@ -234,7 +234,7 @@ public record ApplicationCommands(CommandContext context) {
         Added added = ProcessApi.bind(reply.json(), Added.class);
         Checked checked = check(process, name);
         if (checked.state() == Placement.State.PENDING) {
-            context.hint("Waiting for the certificate ...");
+            context.printHint("Waiting for the certificate ...");
         }
         long end = System.nanoTime() + CERTIFICATE_WAIT.toNanos();
         while (checked.state() == Placement.State.PENDING && System.nanoTime() - end < 0) {
@@ -255,9 +255,9 @@ public record ApplicationCommands(CommandContext context) {
         checked.findings().forEach(finding -> context.out().println(prefix + finding));
         added.replaces().ifPresent(former -> context.out().println("note: it replaces " + former));
         printNotes(added.notes());
-        context.hint("It is defined in " + added.definedIn());
+        context.printHint("It is defined in " + added.definedIn());
         if (added.localHttps()) {
-            context.hint("If clients do not trust the certificate for a local name, run 'scrimp certs ca'");
+            context.printHint("If clients do not trust the certificate for a local name, run 'scrimp certs ca'");
         }
     }
 
@@ -296,7 +296,7 @@ public record ApplicationCommands(CommandContext context) {
                 "The routes of a protected application answer 503 instead, until 'scrimp reopen'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             String name = QuotedText.line(named.getValue());
             String target = path(name);
             List<Removed> removed = new ArrayList<>();
@@ -334,7 +334,7 @@ public record ApplicationCommands(CommandContext context) {
                 "Changes that require a restart are listed. Exit code 3 means that a file is",
                 "invalid, in which case the process keeps its current configuration.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             List<AdminClient> processes = search(flags).all();
             int code = ExitCode.OK;
             for (AdminClient process : processes) {

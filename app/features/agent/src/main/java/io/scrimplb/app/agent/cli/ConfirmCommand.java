@@ -29,7 +29,7 @@ public record ConfirmCommand(CommandContext context) {
                 "Run this once on each machine that uses --docker traefik.");
         BooleanSupplier yes = CommandSpecs.flag(spec, "Publishes the routes without asking", "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             List<AdminClient> processes =
                     ProcessSearch.of(context.locate(flags)).all();
             if (processes.isEmpty()) {

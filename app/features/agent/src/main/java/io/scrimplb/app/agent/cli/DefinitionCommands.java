@@ -52,7 +52,7 @@ public record DefinitionCommands(CommandContext context) {
         Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", false, "The application");
         BooleanSupplier defaults = CommandSpecs.flag(spec, "With NAME: also shows the defaults", "--all");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints routes, targets and origins as JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ProcessSearch search = ApplicationCommands.search(context, flags);
             Map<String, Definition> all = definitions(search);
             if (named.get().isPresent()) {
@@ -69,7 +69,7 @@ public record DefinitionCommands(CommandContext context) {
                 print("There is no application yet. Add one: scrimp add NAME=PORT,DOMAIN");
             } else {
                 TextTable table = new TextTable("APPLICATION", "ROUTES", "TARGET", "DEFINED IN");
-                all.forEach((name, row) -> table.row(name, first(row.routes()), first(row.targets()), places(row)));
+                all.forEach((name, row) -> table.addRow(name, first(row.routes()), first(row.targets()), places(row)));
                 table.lines().forEach(this::print);
             }
             return ExitCode.OK;
@@ -103,7 +103,7 @@ public record DefinitionCommands(CommandContext context) {
             print("");
             printValues(response.get(), true);
         } else {
-            context.hint("All other settings have their defaults, which --all shows.");
+            context.printHint("All other settings have their defaults, which --all shows.");
         }
     }
 

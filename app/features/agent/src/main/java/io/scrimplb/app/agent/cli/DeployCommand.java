@@ -108,7 +108,7 @@ public record DeployCommand(CommandContext context) {
                 CommandSpecs.flag(spec, "Returns to the previous version, if it still runs", "--rollback");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             List<String> program = List.of(Objects.requireNonNullElse(command.getValue(), new String[0]));
             String name = application.get().orElseThrow();
             if (promote.getAsBoolean() || rollback.getAsBoolean()) {
@@ -178,7 +178,7 @@ public record DeployCommand(CommandContext context) {
             Reply reply = process.requireOk(process.send("POST", resource, body.toString(), ANSWER));
             int code = new DeploySession(context, process, resource, reply.json()).follow(program);
             if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
-                context.hint("The application keeps the new target, even after a restart, whatever target its"
+                context.printHint("The application keeps the new target, even after a restart, whatever target its"
                         + " definition names. Editing the definition ends this override.");
             }
             return code;

@@ -64,7 +64,7 @@ final class DeploySession {
      * @return the exit code
      */
     int follow(List<String> command) throws InterruptedException {
-        Terminal.atExit(this::abort);
+        Terminal.runAtExit(this::abort);
         try {
             awaitChange("alive");
             int code = is(DeployStatus.State.HOLDING) ? run(command) : ExitCode.OK;

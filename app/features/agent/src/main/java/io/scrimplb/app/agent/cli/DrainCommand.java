@@ -76,7 +76,7 @@ public record DrainCommand(CommandContext context) {
                 spec,
                 "Puts the applications back into service. Until then, they stay drained even across restarts",
                 "--undo");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             boolean withStreams = streams.getAsBoolean();
             boolean waiting = wait.getAsBoolean() || withStreams;
             boolean undoing = undo.getAsBoolean();
@@ -96,8 +96,9 @@ public record DrainCommand(CommandContext context) {
                     context.out().println((undoing ? "in service again: " : "draining: ") + what);
                 }
                 if (!undoing) {
-                    context.hint("If no other machine serves the application, clients get 503 until you repeat this"
-                            + " command with --undo. To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
+                    context.printHint(
+                            "If no other machine serves the application, clients get 503 until you repeat this"
+                                    + " command with --undo. To restart without downtime, use 'scrimp deploy APP -- COMMAND'.");
                 }
                 return ExitCode.OK;
             }

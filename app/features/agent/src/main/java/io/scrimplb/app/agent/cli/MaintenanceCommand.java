@@ -38,7 +38,7 @@ public record MaintenanceCommand(CommandContext context) {
         Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
         Supplier<Optional<String>> state =
                 CommandSpecs.argument(spec, "on|off", true, "Turns maintenance mode on or off");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             String name = named.get().orElseThrow();
             if (!List.of("on", "off").contains(state.get().orElseThrow())) {
                 throw new CommandFailure(ExitCode.USAGE, "specify 'on' or 'off' after the application name");

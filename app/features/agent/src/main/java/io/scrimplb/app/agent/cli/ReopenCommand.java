@@ -31,7 +31,7 @@ public record ReopenCommand(CommandContext context) {
                 CommandSpecs.argument(spec, "HOST|URL", true, "All closed routes of a host, or one route");
         BooleanSupplier yes = CommandSpecs.flag(spec, "Reopens without asking", "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             ProcessApi process = ProcessApi.find(context.locate(flags));
             reopen(process, route.get().orElseThrow(), "?dry-run=true").forEach(context.out()::println);
             context.out().flush();

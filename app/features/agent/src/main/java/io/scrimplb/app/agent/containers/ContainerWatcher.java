@@ -299,7 +299,7 @@ public final class ContainerWatcher implements AutoCloseable {
             }
 
             @Override
-            public void event(Event event) {
+            public void onEvent(Event event) {
                 worker.execute(() -> take(event));
             }
         });
@@ -331,7 +331,7 @@ public final class ContainerWatcher implements AutoCloseable {
     private void lost(Problem problem) {
         if (listed) {
             polls.cancel();
-            polls = worker.every(OUTAGE_PROBE, this::probeKnownAddresses);
+            polls = worker.repeat(OUTAGE_PROBE, this::probeKnownAddresses);
         }
         listed = false;
         outage = Optional.of(problem);
@@ -456,7 +456,7 @@ public final class ContainerWatcher implements AutoCloseable {
         }
         if (!listed) {
             polls.cancel();
-            polls = worker.every(podman ? PODMAN_POLL : DOCKER_POLL, this::list);
+            polls = worker.repeat(podman ? PODMAN_POLL : DOCKER_POLL, this::list);
         }
         listed = true;
         failures = 0;

@@ -69,7 +69,7 @@ final class DeployProgress {
     }
 
     /** Starts the next step and resets the step timer. */
-    void next(State next, long nowNanos) {
+    void beginStep(State next, long nowNanos) {
         state = next;
         stepNanos = nowNanos;
         detail = "";
@@ -80,7 +80,7 @@ final class DeployProgress {
         return nowNanos - stepNanos >= limit.toNanos();
     }
 
-    void info(String line) {
+    void logStep(String line) {
         log.info("deploy of {}: {}", application, line);
         lines.add(line);
     }
@@ -88,10 +88,10 @@ final class DeployProgress {
     void warn(String line) {
         String warning = "warning: " + line;
         warnings.add(warning);
-        info(warning);
+        logStep(warning);
     }
 
-    void waitsFor(String what) {
+    void setWaitingFor(String what) {
         detail = what;
     }
 
@@ -112,7 +112,7 @@ final class DeployProgress {
     }
 
     void end(State result, String line) {
-        info(line);
+        logStep(line);
         state = result;
         detail = "";
     }

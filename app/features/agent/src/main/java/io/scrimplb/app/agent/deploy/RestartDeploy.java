@@ -79,7 +79,7 @@ final class RestartDeploy implements Deploy {
         affected.put(name, endpoints.get(0));
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
-        progress.info("holding new requests to " + String.join(", ", affected.keySet()));
+        progress.logStep("holding new requests to " + String.join(", ", affected.keySet()));
     }
 
     @Override
@@ -117,7 +117,7 @@ final class RestartDeploy implements Deploy {
     /** Called when the restart command has exited. Repeated calls have no effect. */
     void commandEnded(boolean succeeded, long nowNanos) {
         if (phase == Phase.RUNNING && !progress.hasEnded()) {
-            progress.info("waiting until " + name + " is healthy");
+            progress.logStep("waiting until " + name + " is healthy");
             sleepers.wake(name, nowNanos);
             awaitHealth(succeeded ? request.timeout() : RECOVERY, nowNanos);
         }
@@ -126,7 +126,7 @@ final class RestartDeploy implements Deploy {
     private void awaitHealth(Duration limit, long nowNanos) {
         phase = Phase.CHECKING;
         healthLimit = Collections.min(List.of(limit, request.timeout()));
-        progress.next(State.WORKING, nowNanos);
+        progress.beginStep(State.WORKING, nowNanos);
     }
 
     @Override
@@ -156,7 +156,7 @@ final class RestartDeploy implements Deploy {
         int requests =
                 all.stream().mapToInt(report -> report.requests(any -> true)).sum();
         if (!usage.isComplete()) {
-            progress.waitsFor("the load balancers");
+            progress.setWaitingFor("the load balancers");
             if (progress.hasTaken(ANSWER, nowNanos) && progress.hasTaken(request.drainTimeout(), nowNanos)) {
                 progress.end(
                         State.FAILED,
@@ -164,7 +164,7 @@ final class RestartDeploy implements Deploy {
                                 + " is still being served");
             }
         } else if (requests > 0 && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
-            progress.waitsFor(DeployProgress.requests(requests) + " in flight");
+            progress.setWaitingFor(DeployProgress.requests(requests) + " in flight");
         } else {
             progress.warnOfUnreachable(usage);
             if (requests > 0) {
@@ -174,12 +174,12 @@ final class RestartDeploy implements Deploy {
             int streams =
                     all.stream().mapToInt(report -> report.streams(any -> true)).sum();
             if (streams > 0) {
-                progress.info(DeployProgress.streams(streams) + " open, which the restart will close");
+                progress.logStep(DeployProgress.streams(streams) + " open, which the restart will close");
             }
             phase = Phase.RUNNING;
-            progress.next(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
+            progress.beginStep(containers.isPresent() ? State.WORKING : State.HOLDING, nowNanos);
             containers.ifPresent(service -> {
-                progress.info("restarting the " + service.name());
+                progress.logStep("restarting the " + service.name());
                 restarted = service.restart();
             });
         }
@@ -212,7 +212,7 @@ final class RestartDeploy implements Deploy {
                 && sleepers.isAwake(name)
                 && health.hasPassed(records.of(defined).endpoints(defined), nowNanos)) {
             phase = Phase.RELEASING;
-            progress.next(State.WORKING, nowNanos);
+            progress.beginStep(State.WORKING, nowNanos);
         } else if (unstarted.isPresent()) {
             progress.end(State.FAILED, name + " " + unstarted.get());
         } else if (progress.hasTaken(healthLimit, nowNanos)) {
@@ -223,7 +223,7 @@ final class RestartDeploy implements Deploy {
                             + " application's log and its 'health' setting");
         } else {
             triesContainer |= health.awaitsContainer() && nowNanos - beganNanos >= Sleeper.START_LIMIT.toNanos();
-            progress.waitsFor(health.reason() + "; "
+            progress.setWaitingFor(health.reason() + "; "
                     + DeployProgress.requests(host.usage(name).waiting()) + " held");
         }
     }

@@ -90,7 +90,7 @@ final class SwitchDeploy implements Deploy {
         this.progress = new DeployProgress(name, nowNanos);
         this.health = new HealthWait(host, true);
         if (kind != Kind.DECIDED) {
-            progress.info("waiting until " + Release.label(incoming) + " is healthy");
+            progress.logStep("waiting until " + Release.label(incoming) + " is healthy");
         }
     }
 
@@ -152,12 +152,12 @@ final class SwitchDeploy implements Deploy {
         if (kind == Kind.DECIDED) {
             commit(usage, nowNanos);
         } else if (health.hasPassed(incoming, nowNanos)) {
-            next(Phase.TRYING, nowNanos);
+            enter(Phase.TRYING, nowNanos);
         } else if (progress.hasTaken(request.timeout(), nowNanos)) {
             fail(Release.label(incoming) + " is not healthy after "
                     + request.timeout().toSeconds() + " s (" + health.reason() + ")");
         } else {
-            progress.waitsFor(health.reason());
+            progress.setWaitingFor(health.reason());
         }
     }
 
@@ -173,7 +173,7 @@ final class SwitchDeploy implements Deploy {
                                     + "; open the target's port in the firewall, or run 'scrimp status' on the load balancer"
                             : DeployProgress.silence(usage));
         } else {
-            progress.waitsFor("the load balancers are checking it");
+            progress.setWaitingFor("the load balancers are checking it");
         }
     }
 
@@ -187,7 +187,7 @@ final class SwitchDeploy implements Deploy {
                     Optional.of(before.current().version()).filter(unused -> isCanary),
                     usage);
             if (!version.equals(wanted.version())) {
-                progress.info("its version is named " + version
+                progress.logStep("its version is named " + version
                         + request.version()
                                 .map(named -> ", because " + named + " was used before")
                                 .orElse(""));
@@ -199,7 +199,7 @@ final class SwitchDeploy implements Deploy {
                 : before.withOnly(wanted, kind == Kind.ROLL_BACK);
         leaving = without(before.endpoints(defined), after.endpoints(defined));
         saved = records.put(name, after);
-        next(Phase.SWITCHING, nowNanos);
+        enter(Phase.SWITCHING, nowNanos);
     }
 
     private void confirm(FleetUsage usage, long nowNanos) {
@@ -228,11 +228,11 @@ final class SwitchDeploy implements Deploy {
                         + " on a load balancer");
             }
             if (!leaving.isEmpty()) {
-                progress.info("switched; waiting for the requests in flight to " + Release.label(leaving));
+                progress.logStep("switched; waiting for the requests in flight to " + Release.label(leaving));
             }
-            next(Phase.DRAINING, nowNanos);
+            enter(Phase.DRAINING, nowNanos);
         } else if (progress.hasTaken(ANSWER, nowNanos) && decided) {
-            next(Phase.DRAINING, nowNanos);
+            enter(Phase.DRAINING, nowNanos);
         } else if (progress.hasTaken(ANSWER, nowNanos)) {
             revert(
                     !saved.isDone()
@@ -241,7 +241,7 @@ final class SwitchDeploy implements Deploy {
                                     ? "the load balancers have not accepted the new endpoint; check 'scrimp status'"
                                     : DeployProgress.silence(usage));
         } else {
-            progress.waitsFor("the load balancers are switching");
+            progress.setWaitingFor("the load balancers are switching");
         }
     }
 
@@ -250,7 +250,7 @@ final class SwitchDeploy implements Deploy {
         int streams = usage.streams(among(leaving));
         boolean drained = usage.isComplete() && requests == 0 && (streams == 0 || !request.awaitsStreams());
         if (!drained && !progress.hasTaken(request.drainTimeout(), nowNanos)) {
-            progress.waitsFor(
+            progress.setWaitingFor(
                     requests > 0
                             ? DeployProgress.requests(requests) + " in flight"
                             : DeployProgress.streams(streams) + " open");
@@ -265,7 +265,7 @@ final class SwitchDeploy implements Deploy {
                     + request.drainTimeout().toSeconds() + " s");
         }
         if (streams > 0) {
-            progress.info(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
+            progress.logStep(DeployProgress.streams(streams) + " to " + old + " still open, until you stop it");
         }
         progress.warnOfOperatorDrain(host, usage);
         Set<String> others = records.usersOf(leaving, host.defined()).keySet();
@@ -303,9 +303,9 @@ final class SwitchDeploy implements Deploy {
         return reported -> names.contains(reported.name());
     }
 
-    private void next(Phase next, long nowNanos) {
+    private void enter(Phase next, long nowNanos) {
         phase = next;
-        progress.next(State.WORKING, nowNanos);
+        progress.beginStep(State.WORKING, nowNanos);
     }
 
     private void revert(String why) {

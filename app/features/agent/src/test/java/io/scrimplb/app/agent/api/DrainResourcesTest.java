@@ -35,12 +35,12 @@ class DrainResourcesTest {
     private static final String HOST = "Host: 127.0.0.1:9495\r\n" + BEARER;
 
     private final DrainTracker tracker = new DrainTracker();
-    private final ConditionReports reports = new ConditionReports(condition -> tracker.asked(condition.drain()));
+    private final ConditionReports reports = new ConditionReports(condition -> tracker.setRequest(condition.drain()));
     private AdminServer server;
 
     @BeforeEach
     void start() throws Exception {
-        reports.announced(List.of("blog"));
+        reports.setAnnounced(List.of("blog"));
         server = start(TOKEN);
     }
 

@@ -79,7 +79,7 @@ final class SimulatedHost implements ApplicationHost, Service {
         deploys = new Deploys(this, (name, sleep) -> Optional.of(this), file, worker, worker::nanoTime);
         deploys.open(context);
         deploys.start();
-        worker.every(ANSWERS, this::answer);
+        worker.repeat(ANSWERS, this::answer);
         define(applications);
     }
 

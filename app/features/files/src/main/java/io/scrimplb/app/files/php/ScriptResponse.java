@@ -197,7 +197,7 @@ final class ScriptResponse {
                 body.spill();
             }
             if (!call.isWritable()) {
-                call.whenWritable(progress);
+                call.runWhenWritable(progress);
             }
         } else if (output == Output.COMPLETE) {
             call.end();

@@ -68,7 +68,7 @@ final class DirectoryListing implements Body {
             Optional<Entry> entry = find(root, path + names.remove());
             next++;
             if (entry.isPresent() && resolver.maySend(entry.get())) {
-                row(entry.get(), html);
+                appendRow(entry.get(), html);
             }
         }
         if (!hasMore()) {
@@ -108,7 +108,7 @@ final class DirectoryListing implements Body {
         }
     }
 
-    private static void row(Entry entry, StringBuilder html) {
+    private static void appendRow(Entry entry, StringBuilder html) {
         String name = entry.name() + (entry.isDirectory() ? "/" : "");
         html.append("<tr><td><a href=\"" + RequestPath.encode(name) + "\">" + escape(name) + "</a><td>")
                 .append(entry.isDirectory() ? "" : entry.attributes().size())

@@ -37,7 +37,7 @@ final class Download {
     }
 
     private void readWhenWritable() {
-        call.whenWritable(() -> reading = disk.resume(call, body::read, this::send, this::abort));
+        call.runWhenWritable(() -> reading = disk.resume(call, body::read, this::send, this::abort));
     }
 
     private void send(ByteBuf piece) {

@@ -30,7 +30,7 @@ public final class OrchestratorCommand {
                 .withJoin("An invitation from 'scrimp invite --role lb', or the address of a load balancer"
                         + " in the cluster. Default port: 9999. Repeatable")
                 .withAdminAddress();
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             context.roles().prepare();
             LoadRequest asked = flags.request(Optional.of(Role.LOAD_BALANCER));
             LoadedConfig config = context.loader()

@@ -50,7 +50,7 @@ public final class StoreCommand {
         this.spec = CommandSpecs.create(name, description, "", "Example:  " + example);
         this.flags = new ConfigFlags(spec);
         spec.addOption(owner);
-        CommandSpecs.runs(spec, this::run);
+        CommandSpecs.setAction(spec, this::run);
     }
 
     public static CommandSpec group(CommandContext context) {
@@ -130,9 +130,9 @@ public final class StoreCommand {
             } else if (to == null) {
                 migrate(connection, login);
             } else if (to == StoreConfig.Type.POSTGRESQL) {
-                toDatabase(connection, login, state);
+                migrateToDatabase(connection, login, state);
             } else {
-                toEmbedded(connection, state);
+                migrateToEmbedded(connection, state);
             }
             return ExitCode.OK;
         } catch (SQLException e) {
@@ -173,7 +173,7 @@ public final class StoreCommand {
                         + Math.max(before, Migrations.LATEST) + ", and " + login.user() + " may use them");
     }
 
-    private void toDatabase(Connection connection, StoreConfig.Login login, StateDirectory state)
+    private void migrateToDatabase(Connection connection, StoreConfig.Login login, StateDirectory state)
             throws SQLException, IOException, StoreException {
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
             if (files.current().documents().isEmpty()) {
@@ -187,7 +187,7 @@ public final class StoreCommand {
         }
     }
 
-    private void toEmbedded(Connection connection, StateDirectory state)
+    private void migrateToEmbedded(Connection connection, StateDirectory state)
             throws SQLException, IOException, StoreException {
         if (Files.exists(state.path())) {
             String user = Files.getOwner(state.path()).getName();

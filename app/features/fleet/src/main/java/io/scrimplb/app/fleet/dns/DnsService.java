@@ -134,7 +134,7 @@ public final class DnsService implements AutoCloseable {
                 Math.min(ttl.plus(SPREADING).toMillis(), config.maxStopWait().toMillis());
         this.topic = peers.topic(TOPIC, DnsHeartbeat.CODEC);
         if (config.publishesRecords()) {
-            metrics.gauge(DNS_ADDRESSES, () -> answers.size());
+            metrics.addGauge(DNS_ADDRESSES, () -> answers.size());
         }
     }
 
@@ -147,7 +147,7 @@ public final class DnsService implements AutoCloseable {
         Zone zone = new Zone(own, config.ttl(), self, new SplittableRandom());
         DnsQueryHandler handler = new DnsQueryHandler(
                 zone, new ResponseRateLimit(own.rateLimit(), new SecureRandom().nextLong(), startedNanos));
-        handler.counts().forEach((result, count) -> metrics.counter(DNS_QUERIES, count::sum, "result", result));
+        handler.counts().forEach((result, count) -> metrics.addCounter(DNS_QUERIES, count::sum, "result", result));
         return new DnsServer(own.address(), virtual, zone, handler);
     }
 
@@ -184,14 +184,14 @@ public final class DnsService implements AutoCloseable {
     /** @param replacing whether another process may still hold the port, because a handover is in progress */
     public void start(boolean replacing) {
         topic.subscribe(Runnable::run, this::received);
-        worker.every(Duration.ZERO, TICK, this::tick);
-        worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
-        worker.every(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
+        worker.repeat(Duration.ZERO, TICK, this::tick);
+        worker.repeat(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::measureLoad);
+        worker.repeat(Duration.ZERO, TICK.multipliedBy(TICKS_PER_HEARTBEAT), this::addressesChanged);
         Duration handover = replacing ? HandoverServer.START : Duration.ZERO;
-        worker.every(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
+        worker.repeat(handover.plus(SHARED_PORT_INTERVAL), SHARED_PORT_INTERVAL, this::checkForSharedPort);
         RecordUpdater records = updater;
         if (records != null) {
-            updateWorker.every(TICK, () -> records.reconcile(toWrite, System.nanoTime()));
+            updateWorker.repeat(TICK, () -> records.reconcile(toWrite, System.nanoTime()));
         }
     }
 

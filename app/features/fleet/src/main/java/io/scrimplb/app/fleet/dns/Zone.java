@@ -94,13 +94,13 @@ final class Zone {
             nameServers.add(new NSRecord(apex, DClass.IN, serverTtlSeconds, name));
             if (name.subdomain(apex)) {
                 hosts.put(name, server.addresses());
-                exists(name);
+                markExisting(name);
             }
         }
         balanced.add(apex);
         config.names().forEach(name -> balanced.add(name(name)));
         for (Name name : balanced) {
-            exists(name);
+            markExisting(name);
             if (name.isWild()) {
                 aboveWildcards.add(new Name(name, 1));
             }
@@ -161,7 +161,7 @@ final class Zone {
         return Record.newRecord(name, Type.TXT, DClass.IN, ttlSeconds, data.toByteArray());
     }
 
-    private void exists(Name name) {
+    private void markExisting(Name name) {
         for (int cut = 0; cut <= name.labels() - apex.labels(); cut++) {
             existing.add(new Name(name, cut));
         }

@@ -78,7 +78,7 @@ final class ChangeLogFollower {
 
     void start() {
         scheduleStep();
-        listener.every(Duration.ZERO, () -> RECONNECT.after(attempts), this::listen);
+        listener.repeat(Duration.ZERO, () -> RECONNECT.after(attempts), this::listen);
     }
 
     /** Schedules an immediate read of the change log. Does not block. */
@@ -107,7 +107,7 @@ final class ChangeLogFollower {
     }
 
     private synchronized PollSchedule.Step dueStep() {
-        return schedule.next(millis());
+        return schedule.takeDueStep(millis());
     }
 
     private void step() {
@@ -148,7 +148,7 @@ final class ChangeLogFollower {
             try (Statement statement = opened.createStatement()) {
                 statement.execute("LISTEN " + CHANGES + "; LISTEN " + probes);
             }
-            update(schedule::listening);
+            update(schedule::startedListening);
             while (!closed) {
                 // Wait without a timeout. The polling thread regularly sends test notifications. If they stop arriving,
                 // it aborts this connection, which ends the wait.

@@ -53,7 +53,7 @@ final class PollSchedule {
     }
 
     /** Returns the step that is due and marks it as started. */
-    Step next(long now) {
+    Step takeDueStep(long now) {
         if (now >= probeDeadline) {
             pushFailed(now);
             return Step.LISTEN_AGAIN;
@@ -87,7 +87,7 @@ final class PollSchedule {
     }
 
     /** Schedules an immediate test notification. Called when a new database connection has started listening. */
-    void listening(long now) {
+    void startedListening(long now) {
         probeAt = now;
     }
 

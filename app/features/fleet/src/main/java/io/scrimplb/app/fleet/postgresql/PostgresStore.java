@@ -152,13 +152,13 @@ public final class PostgresStore implements ConfigStore {
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of(NOT_READY));
         Metrics metrics = context.metrics();
         for (Delivery way : Delivery.values()) {
-            metrics.gauge(
+            metrics.addGauge(
                     CONFIG_WAY,
                     () -> way == status.following().orElseThrow().way() ? 1 : 0,
                     "way",
                     way.name().toLowerCase(Locale.ROOT));
         }
-        metrics.gauge(CONFIG_SERIAL, () -> published.serial());
+        metrics.addGauge(CONFIG_SERIAL, () -> published.serial());
         peers.answerLater(APPLIED, worker, (peer, serial) -> confirm(serial));
     }
 
@@ -167,10 +167,10 @@ public final class PostgresStore implements ConfigStore {
 
         // The pause detector takes a long gap in activity to mean that the process was suspended. Waiting for the
         // database during startup can cause such a gap, so reset the detector.
-        pauses.caughtUpTo(Long.MAX_VALUE);
+        pauses.markCaughtUp(Long.MAX_VALUE);
         started = true;
-        worker.every(Duration.ZERO, TICK, this::update);
-        copyWriter.every(Duration.ZERO, COPY_INTERVAL, this::writeCopy);
+        worker.repeat(Duration.ZERO, TICK, this::update);
+        copyWriter.repeat(Duration.ZERO, COPY_INTERVAL, this::writeCopy);
     }
 
     private void changed() {
@@ -197,7 +197,7 @@ public final class PostgresStore implements ConfigStore {
     private void update() {
         long readAt = documents.lastRead();
         publish();
-        pauses.caughtUpTo(readAt);
+        pauses.markCaughtUp(readAt);
         if (started && pauses.isStale()) {
             documents.readSoon();
         }

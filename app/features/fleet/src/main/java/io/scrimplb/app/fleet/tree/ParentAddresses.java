@@ -53,7 +53,7 @@ public final class ParentAddresses {
      * @param seedAddress returns a parent's likely source address, which may differ from the advertised address; see
      *     {@link io.scrimplb.membership.Membership#seedAddress}
      */
-    public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
+    public void update(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .flatMap(member -> Stream.concat(

@@ -57,7 +57,7 @@ final class ParentProblems {
      * Records why some applications could not be announced to the parent load balancers. Replaces the previous list,
      * and logs the problems that are new.
      */
-    synchronized void leftOut(List<Problem> problems) {
+    synchronized void setLeftOut(List<Problem> problems) {
         leftOut.set(problems.stream().distinct().limit(MAX_LEFT_OUT).toList())
                 .begun()
                 .forEach(problem -> log.warn("{}", problem.sentence()));
@@ -68,7 +68,7 @@ final class ParentProblems {
     }
 
     /** Records why no parent can be found. */
-    synchronized void notFound(ClusterProblem problem) {
+    synchronized void reportNotFound(ClusterProblem problem) {
         missing = missing.map(known -> known.withCauses(List.of(ClusterProblems.toProblem(problem))));
     }
 

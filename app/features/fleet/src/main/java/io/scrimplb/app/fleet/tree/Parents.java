@@ -209,7 +209,7 @@ public final class Parents implements Feature {
         ClusterAddress.search(config.cluster(), config.seedSource().resolver(), Role.BACKEND)
                 .filter(search -> !onlyTunnels)
                 .ifPresent(search -> addressWatcher = AddressWatcher.start(joined, provider, search, this::moved));
-        worker.every(
+        worker.repeat(
                 pause(), Parents::pause, () -> announceChanges(own.get().view().self(), joined));
     }
 
@@ -267,7 +267,7 @@ public final class Parents implements Feature {
         }
         // Allow connections from the parents' addresses before announcing applications, so that their first requests
         // are not refused.
-        see(parents.view());
+        updateAddresses(parents.view());
         Inputs inputs =
                 new Inputs(self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
         save(new SavedBranch(admitted, inputs.served().ports()));
@@ -276,7 +276,7 @@ public final class Parents implements Feature {
         }
         BranchAnnouncement next = BranchAnnouncement.of(
                 self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
-        problems.leftOut(next.problems());
+        problems.setLeftOut(next.problems());
         List<Application> all = new ArrayList<>(next.applications());
         all.addAll(BranchAnnouncement.closed(self, now.closed()));
         if (announced == null || !all.equals(current.applications())) {
@@ -287,9 +287,9 @@ public final class Parents implements Feature {
         announced = inputs;
     }
 
-    private void see(ClusterView view) {
+    private void updateAddresses(ClusterView view) {
         synchronized (admission) {
-            addresses.see(
+            addresses.update(
                     view,
                     parent -> Optional.ofNullable(membership).flatMap(joined -> joined.seedAddress(parent)),
                     Instant.now());
@@ -350,8 +350,8 @@ public final class Parents implements Feature {
                     config.tunnel())));
         }
         new ConditionReports(condition -> {
-                    drains.asked(condition.drain());
-                    joined.condition(condition);
+                    drains.setRequest(condition.drain());
+                    joined.reportCondition(condition);
                 })
                 .leave();
         try {
@@ -391,7 +391,7 @@ public final class Parents implements Feature {
 
         @Override
         public void viewChanged(ClusterView view) {
-            see(view);
+            updateAddresses(view);
             connectTunnels();
             drains.viewChanged(view);
             problems.viewChanged(view);
@@ -415,7 +415,7 @@ public final class Parents implements Feature {
 
         @Override
         public void notFound(ClusterProblem problem) {
-            problems.notFound(problem);
+            problems.reportNotFound(problem);
         }
     }
 }

@@ -156,7 +156,7 @@ public final class VirtualIp implements Feature {
         // alerted even though another host stepped in.
         context.addProblems(() -> problems.recent(Instant.now()));
         context.addProblems(obstacles);
-        context.metrics().gauge(VIRTUAL_IP_HELD, () -> holds ? 1 : 0);
+        context.metrics().addGauge(VIRTUAL_IP_HELD, () -> holds ? 1 : 0);
         peers.watch(worker, next -> {
             view = Optional.of(next);
             newcomer |= !next.joined().isEmpty();
@@ -188,7 +188,7 @@ public final class VirtualIp implements Feature {
             election.start(startedNanos);
             inherit();
         });
-        worker.every(Duration.ZERO, Duration.ofNanos(VipElection.TICK_NANOS), () -> tick(System.nanoTime()));
+        worker.repeat(Duration.ZERO, Duration.ofNanos(VipElection.TICK_NANOS), () -> tick(System.nanoTime()));
     }
 
     private void inherit() {

@@ -17,11 +17,11 @@ class PollScheduleTest {
     private void runUntil(long end, boolean probesArrive) {
         while (schedule.dueAt() <= end) {
             now = Math.max(now, schedule.dueAt());
-            Step step = schedule.next(now);
+            Step step = schedule.takeDueStep(now);
             if (step == Step.READ) {
                 reads.add(now);
             } else if (step == Step.LISTEN_AGAIN) {
-                schedule.listening(now);
+                schedule.startedListening(now);
             } else if (step == Step.PROBE) {
                 schedule.probeSent(now);
                 if (probesArrive) {
@@ -33,7 +33,7 @@ class PollScheduleTest {
     }
 
     private void pushWorks() {
-        schedule.listening(0);
+        schedule.startedListening(0);
         runUntil(0, true);
         reads.clear();
     }
@@ -70,10 +70,10 @@ class PollScheduleTest {
     @Test
     void aProbeThatIsHeardBeforeItsSenderReturnsCounts() {
         pushWorks();
-        assertThat(schedule.next(15_000)).isEqualTo(Step.PROBE);
+        assertThat(schedule.takeDueStep(15_000)).isEqualTo(Step.PROBE);
         schedule.probeReceived(15_001);
         schedule.probeSent(15_002);
-        assertThat(schedule.next(25_000)).isEqualTo(Step.WAIT);
+        assertThat(schedule.takeDueStep(25_000)).isEqualTo(Step.WAIT);
     }
 
     @Test

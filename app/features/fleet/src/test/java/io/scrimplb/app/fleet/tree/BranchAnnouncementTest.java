@@ -38,8 +38,8 @@ class BranchAnnouncementTest {
         IntStream.range(0, 30).forEach(i -> leaf.cluster.backend("host" + i, SHOP));
         IntStream.range(0, 10).forEach(i -> middle.cluster.backend("host" + i, SHOP));
         top.cluster.backend("direct", SHOP);
-        leaf.tell(middle);
-        middle.tell(top);
+        leaf.announceTo(middle);
+        middle.announceTo(top);
 
         assertThat(top.upstream("shop").endpoints())
                 .extracting(EndpointSpec::weight)
@@ -71,16 +71,16 @@ class BranchAnnouncementTest {
         leaf.unfit.put(
                 new BranchAnnouncement.EndpointName("shop", endpoint.member(), Endpoint.label(endpoint.address())),
                 fitness);
-        leaf.tell(top);
+        leaf.announceTo(top);
     }
 
     @Test
     void aVersionWaitsAtTheTopAlthoughItIsAloneAtItsChild() {
         middle.cluster.backend("old", SimulatedLevel.application("shop", "1.0.0", null));
-        middle.tell(top);
+        middle.announceTo(top);
         top.cluster.registry.spec();
         leaf.cluster.backend("new", SimulatedLevel.application("shop", "2.0.0", null));
-        leaf.tell(top);
+        leaf.announceTo(top);
 
         assertThat(top.upstream("shop").split().waits("2.0.0")).isTrue();
         assertThat(top.upstream("shop").split().waits("1.0.0")).isFalse();
@@ -91,7 +91,7 @@ class BranchAnnouncementTest {
         Application guarded = SimulatedLevel.application(
                 "shop", null, "{\"filters\":[{\"allow\":[\"10.0.0.0/8\"]}],\"rate-limit\":{\"requests\":5}}");
         leaf.cluster.backend("host", guarded);
-        leaf.tell(top);
+        leaf.announceTo(top);
         assertThat(top.upstream("shop").filters())
                 .hasOnlyElementsOfType(RateLimitSpec.class)
                 .hasSize(1);
@@ -106,7 +106,7 @@ class BranchAnnouncementTest {
         Application guarded = SimulatedLevel.application(
                 "shop", null, "{\"filters\":[{\"auth\":{\"users\":{\"anna\":\"$2b$10$" + "a".repeat(53) + "\"}}}]}");
         leaf.cluster.backend("host", guarded);
-        leaf.tell(top);
+        leaf.announceTo(top);
 
         top.cluster.backend("direct", guarded);
         assertThat(top.upstream("shop").endpoints())
@@ -126,7 +126,7 @@ class BranchAnnouncementTest {
         Application adding = SimulatedLevel.application(
                 "shop", null, "{\"filters\":[{\"headers\":{\"response\":{\"add\":{\"X-A\":\"1\"}}}}]}");
         leaf.cluster.backend("host", adding);
-        leaf.tell(top);
+        leaf.announceTo(top);
 
         top.cluster.backend("direct", adding);
 
@@ -155,7 +155,7 @@ class BranchAnnouncementTest {
     void aLoopIsRefusedAndTheRestIsServed() {
         leaf.cluster.backend("host", SHOP);
         for (int round = 0; round < 3; round++) {
-            boolean changed = leaf.tell(middle) | middle.tell(top) | top.tell(leaf);
+            boolean changed = leaf.announceTo(middle) | middle.announceTo(top) | top.announceTo(leaf);
             assertThat(changed).isEqualTo(round == 0);
         }
 
@@ -171,11 +171,11 @@ class BranchAnnouncementTest {
     @Test
     void aLoopDoesNotKeepAnApplicationAliveThatHasGone() {
         leaf.cluster.backend("host", SHOP);
-        leaf.tell(top);
-        top.tell(leaf);
+        leaf.announceTo(top);
+        top.announceTo(leaf);
         leaf.cluster.announce("host");
-        leaf.tell(top);
-        top.tell(leaf);
+        leaf.announceTo(top);
+        top.announceTo(leaf);
 
         assertThat(top.cluster.routes()).isEmpty();
         assertThat(leaf.cluster.routes()).isEmpty();
@@ -197,7 +197,7 @@ class BranchAnnouncementTest {
                 TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/a"), "a.test", "c.test"));
         leaf.cluster.backend(
                 "b", TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/b"), "b.test"));
-        leaf.tell(top);
+        leaf.announceTo(top);
 
         assertThat(top.cluster.routes()).containsExactly("8080 a.test /a shop", "8080 c.test /a shop");
         assertThat(leaf.cluster.problems()).singleElement().asString().contains("none of its routes");
@@ -246,7 +246,7 @@ class BranchAnnouncementTest {
                 "host",
                 SimulatedLevel.application("shop", null, "{\"filters\":[{\"allow\":\"10.0.0.0/8\"}]}")
                         .withPaths(List.of("/admin")));
-        leaf.tell(top);
+        leaf.announceTo(top);
         assertThat(top.cluster.routes()).contains("8080 shop.example.com /admin shop");
 
         top.cluster.leave("leaf");

@@ -162,14 +162,14 @@ class ParentPortsTest {
     void onlyLoadBalancersAreParentsAndOneThatLeftCountsForAWhile() {
         ParentAddresses addresses = new ParentAddresses(Set.of());
         cluster.joinLoadBalancer("second");
-        addresses.see(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
+        addresses.update(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
         cluster.leave("second");
-        addresses.see(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
+        addresses.update(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
         assertThat(addresses.addresses()).containsOnly(address("lb"), address("second"));
 
         Instant later = Instant.EPOCH.plus(ParentAddresses.KEEP).plusSeconds(1);
-        addresses.see(cluster.currentView(), parent -> Optional.empty(), later);
-        addresses.see(
+        addresses.update(cluster.currentView(), parent -> Optional.empty(), later);
+        addresses.update(
                 new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()),
                 parent -> Optional.empty(),
                 later.plusSeconds(86_400));

@@ -64,7 +64,7 @@ final class SimulatedLevel {
     }
 
     /** Sends the announcement over the wire if it has changed, and returns whether it has. */
-    boolean tell(SimulatedLevel parent, Claims rights) {
+    boolean announceTo(SimulatedLevel parent, Claims rights) {
         List<Application> next = announcement().applications();
         List<Application> before = told.put(parent, next);
         if (next.equals(before)) {
@@ -83,8 +83,8 @@ final class SimulatedLevel {
         return true;
     }
 
-    boolean tell(SimulatedLevel parent) {
-        return tell(parent, Claims.UNLIMITED);
+    boolean announceTo(SimulatedLevel parent) {
+        return announceTo(parent, Claims.UNLIMITED);
     }
 
     UpstreamSpec upstream(String application) {

@@ -18,8 +18,8 @@ class TreeLimitsTest {
     void aLimitedBackendBehindUnlimitedChildrenGetsNoOtherDomainByTakingAName() {
         top.cluster.backend("web", http("blog", "blog.test", "guest.test"));
         host.cluster.limited("guest", token("guest.test"), http("blog", "guest.test"));
-        host.tell(rack);
-        rack.tell(top);
+        host.announceTo(rack);
+        rack.announceTo(top);
 
         assertThat(rack.announcement().applications())
                 .singleElement()

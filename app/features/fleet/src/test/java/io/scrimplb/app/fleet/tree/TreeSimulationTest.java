@@ -56,7 +56,7 @@ class TreeSimulationTest {
 
         long start = System.nanoTime();
         rack.cluster.leave("host7");
-        rack.tell(top, TOKEN);
+        rack.announceTo(top, TOKEN);
         top.cluster.registry.spec();
         figure("a host leaves, to the new spec at the top", (System.nanoTime() - start) / 1_000_000 + " ms of work");
         tellAll();
@@ -72,7 +72,7 @@ class TreeSimulationTest {
     }
 
     private void tellAll() {
-        racks.forEach(rack -> tops.forEach(top -> rack.tell(top, TOKEN)));
+        racks.forEach(rack -> tops.forEach(top -> rack.announceTo(top, TOKEN)));
     }
 
     private static Application[] applications(int rack, int host) {

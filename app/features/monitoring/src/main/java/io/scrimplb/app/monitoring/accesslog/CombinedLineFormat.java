@@ -35,24 +35,24 @@ final class CombinedLineFormat implements LineFormat {
         if (accessRecord.method() == null) {
             line.put('-');
         } else {
-            text(accessRecord.method(), line);
+            writeText(accessRecord.method(), line);
             line.put(' ');
-            text(accessRecord.path(), line);
+            writeText(accessRecord.path(), line);
             line.put(' ');
-            text(accessRecord.protocol(), line);
+            writeText(accessRecord.protocol(), line);
         }
         line.put("\" ");
-        line.number(accessRecord.status());
+        line.putNumber(accessRecord.status());
         line.put(' ');
-        line.number(accessRecord.bytesOut());
+        line.putNumber(accessRecord.bytesOut());
         line.put(" \"");
-        text(accessRecord.referer(), line);
+        writeText(accessRecord.referer(), line);
         line.put("\" \"");
-        text(accessRecord.userAgent(), line);
+        writeText(accessRecord.userAgent(), line);
         line.put("\"\n");
     }
 
-    private static void text(@Nullable String text, LineBuffer line) {
+    private static void writeText(@Nullable String text, LineBuffer line) {
         if (text == null || text.isEmpty()) {
             line.put('-');
             return;
@@ -60,13 +60,13 @@ final class CombinedLineFormat implements LineFormat {
         for (int i = line.putPlain(text, 0, PLAIN); i < text.length(); i = line.putPlain(text, i + 1, PLAIN)) {
             char c = text.charAt(i);
             if (c >= 0x100) {
-                hex(c >> 8, line);
+                writeHex(c >> 8, line);
             }
-            hex(c & 0xff, line);
+            writeHex(c & 0xff, line);
         }
     }
 
-    private static void hex(int octet, LineBuffer line) {
+    private static void writeHex(int octet, LineBuffer line) {
         line.put("\\x");
         line.put(HEX[octet >> 4]);
         line.put(HEX[octet & 0xf]);

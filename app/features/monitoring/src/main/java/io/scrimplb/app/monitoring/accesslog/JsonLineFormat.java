@@ -71,50 +71,50 @@ final class JsonLineFormat implements LineFormat {
         line.put(START);
         time.write(accessRecord.startMillis(), line);
         line.put('.');
-        line.digits(Math.floorMod(accessRecord.startMillis(), 1_000), MILLI_DIGITS);
-        text(APP, accessRecord.application(), line);
-        text(HOST, accessRecord.host(), line);
-        text(METHOD, accessRecord.method(), line);
-        text(PATH, accessRecord.path(), line);
-        text(PROTO, accessRecord.protocol(), line);
-        number(STATUS, accessRecord.status(), line);
-        number(BYTES_IN, accessRecord.bytesIn(), line);
-        number(BYTES_OUT, accessRecord.bytesOut(), line);
-        text(CLIENT_IP, IpLiteral.toText(accessRecord.clientAddress()), line);
+        line.putDigits(Math.floorMod(accessRecord.startMillis(), 1_000), MILLI_DIGITS);
+        writeText(APP, accessRecord.application(), line);
+        writeText(HOST, accessRecord.host(), line);
+        writeText(METHOD, accessRecord.method(), line);
+        writeText(PATH, accessRecord.path(), line);
+        writeText(PROTO, accessRecord.protocol(), line);
+        writeNumber(STATUS, accessRecord.status(), line);
+        writeNumber(BYTES_IN, accessRecord.bytesIn(), line);
+        writeNumber(BYTES_OUT, accessRecord.bytesOut(), line);
+        writeText(CLIENT_IP, IpLiteral.toText(accessRecord.clientAddress()), line);
         String backend = address(accessRecord.backend());
-        text(BACKEND, backend == null ? null : labels.apply(backend), line);
-        seconds(CONNECT, accessRecord.connectNanos(), line);
-        seconds(FIRST_BYTE, accessRecord.firstByteNanos(), line);
-        seconds(TOTAL, accessRecord.totalNanos(), line);
-        number(RETRIES, accessRecord.retries(), line);
+        writeText(BACKEND, backend == null ? null : labels.apply(backend), line);
+        writeSeconds(CONNECT, accessRecord.connectNanos(), line);
+        writeSeconds(FIRST_BYTE, accessRecord.firstByteNanos(), line);
+        writeSeconds(TOTAL, accessRecord.totalNanos(), line);
+        writeNumber(RETRIES, accessRecord.retries(), line);
         ErrorCause error = accessRecord.error();
-        text(ERROR, error == null ? null : error.label(), line);
-        text(REQUEST_ID, accessRecord.requestId(), line);
-        text(USER_AGENT, accessRecord.userAgent(), line);
+        writeText(ERROR, error == null ? null : error.label(), line);
+        writeText(REQUEST_ID, accessRecord.requestId(), line);
+        writeText(USER_AGENT, accessRecord.userAgent(), line);
         if (accessRecord.tls() != null) {
-            text(TLS, accessRecord.tls(), line);
+            writeText(TLS, accessRecord.tls(), line);
         }
         line.put(END);
     }
 
-    private static void number(byte[] name, long value, LineBuffer line) {
+    private static void writeNumber(byte[] name, long value, LineBuffer line) {
         line.put(name);
-        line.number(value);
+        line.putNumber(value);
     }
 
-    private static void seconds(byte[] name, long nanos, LineBuffer line) {
+    private static void writeSeconds(byte[] name, long nanos, LineBuffer line) {
         line.put(name);
         if (nanos < 0) {
             line.put(NULL);
             return;
         }
         long micros = nanos / NANOS_PER_MICRO;
-        line.number(micros / MICROS_PER_SECOND);
+        line.putNumber(micros / MICROS_PER_SECOND);
         line.put('.');
-        line.digits(micros % MICROS_PER_SECOND, MICRO_DIGITS);
+        line.putDigits(micros % MICROS_PER_SECOND, MICRO_DIGITS);
     }
 
-    private static void text(byte[] name, @Nullable String value, LineBuffer line) {
+    private static void writeText(byte[] name, @Nullable String value, LineBuffer line) {
         line.put(name);
         if (value == null) {
             line.put(NULL);

@@ -80,7 +80,7 @@ final class LineBuffer {
         return i;
     }
 
-    void number(long value) {
+    void putNumber(long value) {
         if (value < 0) {
             put(Long.toString(value));
             return;
@@ -89,11 +89,11 @@ final class LineBuffer {
         for (long rest = value / DECIMAL; rest > 0; rest /= DECIMAL) {
             width++;
         }
-        digits(value, width);
+        putDigits(value, width);
     }
 
     /** Writes the last {@code width} digits of a number, padded with leading zeros. */
-    void digits(long value, int width) {
+    void putDigits(long value, int width) {
         reserve(width);
         long rest = value;
         for (int at = length + width - 1; at >= length; at--) {

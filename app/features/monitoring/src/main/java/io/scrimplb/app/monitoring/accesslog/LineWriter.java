@@ -56,14 +56,14 @@ final class LineWriter {
                 cutLine = false;
             }
             stream.write(lines, offset, length);
-            works();
+            recordSuccess();
             if (target.isFull()) {
                 close();
             }
         } catch (IOException e) {
             cutLine = true;
             lose(lines, offset, length);
-            fails(e);
+            recordFailure(e);
         }
     }
 
@@ -99,12 +99,12 @@ final class LineWriter {
             }
             return true;
         } catch (IOException e) {
-            fails(e);
+            recordFailure(e);
             return false;
         }
     }
 
-    private void works() {
+    private void recordSuccess() {
         if (failed) {
             failed = false;
             problems.set(List.of());
@@ -113,7 +113,7 @@ final class LineWriter {
         }
     }
 
-    private void fails(IOException cause) {
+    private void recordFailure(IOException cause) {
         close();
         retryAt = nanoTime.getAsLong() + RETRY.toNanos();
         problems.set(List.of(MonitoringProblem.ACCESS_LOG_NOT_WRITTEN.of(

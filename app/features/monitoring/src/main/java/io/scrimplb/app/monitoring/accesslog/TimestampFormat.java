@@ -36,10 +36,10 @@ final class TimestampFormat {
         }
         int millis = (int) (epochMillis - today * DAY_MILLIS);
         line.put(date);
-        line.digits(millis / HOUR_MILLIS, 2);
+        line.putDigits(millis / HOUR_MILLIS, 2);
         line.put(':');
-        line.digits(millis % HOUR_MILLIS / MINUTE_MILLIS, 2);
+        line.putDigits(millis % HOUR_MILLIS / MINUTE_MILLIS, 2);
         line.put(':');
-        line.digits(millis % MINUTE_MILLIS / SECOND_MILLIS, 2);
+        line.putDigits(millis % MINUTE_MILLIS / SECOND_MILLIS, 2);
     }
 }

@@ -124,7 +124,7 @@ public final class Alerts implements AutoCloseable {
 
     public void start() {
 
-        worker.every(
+        worker.repeat(
                 LONGEST_INTERVAL.dividedBy(EVALUATIONS),
                 this::pause,
                 () -> peers.view().ifPresent(this::evaluate));

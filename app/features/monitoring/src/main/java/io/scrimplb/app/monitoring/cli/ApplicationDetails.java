@@ -96,14 +96,14 @@ final class ApplicationDetails {
         Lists lists = ProcessApi.bind(all, Lists.class);
         lists.routes()
                 .forEach(route -> routes.add((route.host() + route.path() + " at port " + route.listener()).strip()));
-        section(out, "ROUTES", routes);
+        printSection(out, "ROUTES", routes);
         if (!application.endpoints().isEmpty()) {
             out.println();
             endpoints().forEach(out::println);
         }
-        section(out, "VERSIONS", StatusSummary.versions(application));
+        printSection(out, "VERSIONS", StatusSummary.versions(application));
         // At a load balancer, the first line has the first problem.
-        section(
+        printSection(
                 out,
                 view.isBackend() ? "PROBLEMS" : "OTHER PROBLEMS",
                 view.problems().stream()
@@ -111,14 +111,14 @@ final class ApplicationDetails {
                         .map(Problem::sentence)
                         .toList());
 
-        section(
+        printSection(
                 out,
                 "LAST FAILURES",
                 lists.requests().stream()
                         .limit(MAX_FAILURES)
                         .map(LogsCommand::line)
                         .toList());
-        section(out, "LOAD BALANCERS THAT DO NOT ANSWER", view.unanswered());
+        printSection(out, "LOAD BALANCERS THAT DO NOT ANSWER", view.unanswered());
     }
 
     private List<String> endpoints() {
@@ -126,7 +126,7 @@ final class ApplicationDetails {
                 new TextTable("ENDPOINT", "MACHINE", "VERSION", " REQ/S", " ERRORS/S", " P50", " IN FLIGHT", "STATE");
         for (Endpoint endpoint : application.endpoints()) {
             String version = Objects.requireNonNullElse(endpoint.version(), "");
-            table.row(
+            table.addRow(
                     endpoint.displayName(),
                     endpoint.machine().isEmpty() ? endpoint.member() : endpoint.machine(),
                     version.isEmpty() ? "-" : version,
@@ -139,7 +139,7 @@ final class ApplicationDetails {
         return table.lines();
     }
 
-    private static void section(PrintWriter out, String title, List<String> lines) {
+    private static void printSection(PrintWriter out, String title, List<String> lines) {
         if (!lines.isEmpty()) {
             out.println();
             out.println(title);

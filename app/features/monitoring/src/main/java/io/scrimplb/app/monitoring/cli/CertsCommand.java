@@ -27,7 +27,7 @@ public record CertsCommand(CommandContext context) {
                 "certs", "Lists the certificates, and says why any are missing.", "", "Example:  scrimp certs");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints JSON", "--json");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             JsonNode response = context.loadBalancer(flags).get("/api/v1/certificates");
             if (json.getAsBoolean()) {
                 context.out().println(response.toPrettyString());
@@ -50,7 +50,7 @@ public record CertsCommand(CommandContext context) {
             Instant end = certificate.notAfter();
             boolean selfSigned = certificate.source().equals(CertificateSource.SELF_SIGNED.label());
             String whenIssued = selfSigned ? "not trusted by clients" : "ok";
-            table.row(
+            table.addRow(
                     certificate.hosts().isEmpty() ? certificate.name() : String.join(", ", certificate.hosts()),
                     certificate.source(),
                     end == null ? "-" : LocalDate.ofInstant(end, ZoneOffset.UTC).toString(),

@@ -53,7 +53,7 @@ public record DoctorCommand(CommandContext context) {
                 "Prints one line per check: ok, ? (could not be checked), warning or FAULT.",
                 "Exits with 1 if it finds a fault, and otherwise with 0. Takes up to 8 seconds.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        return CommandSpecs.runs(spec, () -> examine(context.loader().load(flags.request(Optional.empty()))));
+        return CommandSpecs.setAction(spec, () -> examine(context.loader().load(flags.request(Optional.empty()))));
     }
 
     private int examine(LoadedConfig loaded) {

@@ -92,7 +92,7 @@ public final class LogsCommand {
                 LogsCommand::lines,
                 "-n",
                 "--lines");
-        CommandSpecs.runs(spec, () -> show(flags, lines.get().orElse(DEFAULT_LINES)));
+        CommandSpecs.setAction(spec, () -> show(flags, lines.get().orElse(DEFAULT_LINES)));
     }
 
     private static int lines(String text) {
@@ -115,17 +115,17 @@ public final class LogsCommand {
         ProcessApi process = context.loadBalancer(flags);
         application.get().ifPresent(process::application);
         long answered = System.nanoTime();
-        List<RequestEntry> past = fresh(process, 0);
+        List<RequestEntry> past = fetchNew(process, 0);
         print(past.subList(Math.max(0, past.size() - wanted), past.size()));
         if (past.isEmpty() && !follow.getAsBoolean()) {
-            context.hint(
+            context.printHint(
                     errors.getAsBoolean()
                             ? "No request has failed."
                             : (unrouted.getAsBoolean() ? "No unrouted requests" : "No requests")
                                     + " yet. Use -f to wait for new requests.");
         }
         if (errors.getAsBoolean()) {
-            context.hint("Requests for unknown hosts are not shown. To see them, run 'scrimp logs --unrouted'.");
+            context.printHint("Requests for unknown hosts are not shown. To see them, run 'scrimp logs --unrouted'.");
         }
         // Keep polling until writing to stdout fails, which happens when the output is piped to a program that has
         // exited.
@@ -133,7 +133,7 @@ public final class LogsCommand {
             Thread.sleep(PAUSE.toMillis());
             long asked = System.nanoTime();
             try {
-                print(fresh(process, TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS));
+                print(fetchNew(process, TimeUnit.NANOSECONDS.toSeconds(asked - answered) + OVERLAP_SECONDS));
                 answered = asked;
             } catch (CommandFailure failed) {
                 warn(failed.getMessage() + "; retrying");
@@ -143,7 +143,7 @@ public final class LogsCommand {
     }
 
     /** Fetches the requests that have not been seen before, oldest first. */
-    private List<RequestEntry> fresh(ProcessApi process, long withinSeconds) {
+    private List<RequestEntry> fetchNew(ProcessApi process, long withinSeconds) {
         Log answer = process.get(
                 LOG + "?limit=" + LogQuery.MAX_LIMIT + "&within=" + withinSeconds + "&errors=" + errors.getAsBoolean()
                         + "&unrouted=" + unrouted.getAsBoolean() + "&application="

@@ -52,7 +52,7 @@ public record StatusCommand(CommandContext context) {
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the complete status as JSON", "--json");
         Supplier<Optional<String>> application = CommandSpecs.argument(
                 spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
-        return CommandSpecs.runs(
+        return CommandSpecs.setAction(
                 spec, () -> show(ProcessApi.find(context.locate(flags)), application.get(), json.getAsBoolean()));
     }
 
@@ -104,7 +104,7 @@ public record StatusCommand(CommandContext context) {
         TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
         for (MemberStatus member : first(fleet.machines())) {
             boolean silent = fleet.unanswered().contains(member.handle());
-            members.row(
+            members.addRow(
                     fleet.displayName(member),
                     StatusSummary.name(member.role())
                             + (fleet.backendBeside(member).isPresent() ? ", backend" : ""),
@@ -112,7 +112,7 @@ public record StatusCommand(CommandContext context) {
                     silent ? "does not answer" : member.condition().label());
         }
         members.lines().forEach(out::println);
-        more(fleet.machines(), out);
+        printOmitted(fleet.machines(), out);
         List<String> versions = applications.stream()
                 .flatMap(application -> StatusSummary.versions(application).stream()
                         .map(text -> "- " + application.name() + " " + text))
@@ -121,7 +121,7 @@ public record StatusCommand(CommandContext context) {
             out.println();
             out.println("VERSIONS");
             first(versions).forEach(out::println);
-            more(versions, out);
+            printOmitted(versions, out);
         }
         // The first line has the first problem.
         if (fleet.problems().size() > 1) {
@@ -147,7 +147,7 @@ public record StatusCommand(CommandContext context) {
             context.out().println();
             context.out().println("CLOSED ROUTES");
             first(closed).forEach(route -> context.out().println("- " + route.description()));
-            more(closed, context.out());
+            printOmitted(closed, context.out());
         }
     }
 
@@ -166,7 +166,7 @@ public record StatusCommand(CommandContext context) {
         List<ApplicationEntry> sorted =
                 applications.stream().sorted(StatusSummary.bySeverity(fleet)).toList();
         for (ApplicationEntry application : first(sorted)) {
-            table.row(
+            table.addRow(
                     application.name(),
                     StatusSummary.state(fleet, application),
                     application.servingEndpoints() + "/"
@@ -187,7 +187,7 @@ public record StatusCommand(CommandContext context) {
     private static List<String> offered(List<ApplicationEntry> applications) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
-                .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
+                .forEach(application -> table.addRow(StatusSummary.nameAtBackend(application), places(application)));
         List<String> lines = table.lines();
         if (applications.size() > MAX_ROWS) {
             lines.add(omitted(applications.size() - MAX_ROWS));
@@ -223,7 +223,7 @@ public record StatusCommand(CommandContext context) {
         return all.subList(0, Math.min(MAX_ROWS, all.size()));
     }
 
-    private static void more(List<?> all, PrintWriter out) {
+    private static void printOmitted(List<?> all, PrintWriter out) {
         if (all.size() > MAX_ROWS) {
             out.println(omitted(all.size() - MAX_ROWS));
         }

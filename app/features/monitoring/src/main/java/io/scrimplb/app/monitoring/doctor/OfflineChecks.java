@@ -96,7 +96,7 @@ public final class OfflineChecks {
     private static List<Problem> ports(ScrimpConfig config, Role role) {
         Map<ListenPort, String> wanted = new TreeMap<>();
         if (role == Role.LOAD_BALANCER) {
-            clientPorts(config, wanted);
+            addClientPorts(config, wanted);
             wanted.put(ListenPort.tcp(config.cluster().portFor(role)), "members");
         }
         wanted.remove(ListenPort.tcp(0));
@@ -110,7 +110,7 @@ public final class OfflineChecks {
         return findings;
     }
 
-    private static void clientPorts(ScrimpConfig config, Map<ListenPort, String> to) {
+    private static void addClientPorts(ScrimpConfig config, Map<ListenPort, String> to) {
         TlsConfig tls = config.loadBalancer().tls();
         to.put(ListenPort.tcp(tls.on() ? HTTPS : HTTP), "clients");
         if (tls.on() && tls.redirect().way() != TlsConfig.Redirect.Way.OFF) {

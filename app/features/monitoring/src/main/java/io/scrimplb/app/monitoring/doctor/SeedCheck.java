@@ -43,7 +43,7 @@ public record SeedCheck(
     List<Problem> run() {
         List<Problem> findings = new ArrayList<>();
         Instant now = clock.instant();
-        publication.get().ifPresent(status -> published(status, now, findings));
+        publication.get().ifPresent(status -> checkPublication(status, now, findings));
         List<Seed> seeds;
         try {
             seeds = provider.seeds();
@@ -55,7 +55,7 @@ public record SeedCheck(
             findings.add(DoctorFinding.NO_SEEDS.of());
             return findings;
         }
-        answering(seeds, findings);
+        checkReachability(seeds, findings);
         seeds.stream()
                 .filter(seed -> seed.updated() != null && seed.updated().isAfter(now.plus(CLOCK_TOLERANCE)))
                 .findFirst()
@@ -66,7 +66,7 @@ public record SeedCheck(
         return findings;
     }
 
-    private void published(SeedPublisher.Status status, Instant now, List<Problem> to) {
+    private void checkPublication(SeedPublisher.Status status, Instant now, List<Problem> to) {
         Optional<Instant> last = status.lastSuccess();
         boolean old = last.isPresent() && last.get().isBefore(now.minus(pushPeriod.multipliedBy(PERIODS)));
         if (status.lastError().isPresent() || last.isEmpty() || old) {
@@ -85,7 +85,7 @@ public record SeedCheck(
     }
 
     /** Checks which seeds accept connections. A new member needs at least one reachable seed. */
-    private static void answering(List<Seed> seeds, List<Problem> to) {
+    private static void checkReachability(List<Seed> seeds, List<Problem> to) {
         Map<InetSocketAddress, Seed> bySocket = new LinkedHashMap<>();
         seeds.forEach(seed -> bySocket.put(new InetSocketAddress(seed.address(), seed.port()), seed));
         List<String> silent = new ArrayList<>();

@@ -58,21 +58,21 @@ public final class LoadBalancerMetrics {
     private LoadBalancerMetrics() {}
 
     /** Registers the proxy's traffic metrics. {@code labels} maps an endpoint address to its display name. */
-    public static void traffic(Metrics metrics, TrafficCounters source, UnaryOperator<String> labels) {
+    public static void registerTraffic(Metrics metrics, TrafficCounters source, UnaryOperator<String> labels) {
         metrics.bind(meters -> meters.getPrometheusRegistry().register(new TrafficCollector(source, labels)));
     }
 
     /** Registers the metrics of the connection memory budget. */
-    public static void memory(Metrics metrics, MemoryBudget budget) {
-        metrics.gauge(BUFFER_MEMORY, budget::takenBufferBytes);
-        metrics.gauge(BUFFERS_WAITING, () -> budget.used(Area.BUFFERS));
-        metrics.gauge(MEMORY_BUDGET_USED, budget::utilization);
-        metrics.counter(STALLED_CLOSED, budget::evicted);
+    public static void registerMemory(Metrics metrics, MemoryBudget budget) {
+        metrics.addGauge(BUFFER_MEMORY, budget::takenBufferBytes);
+        metrics.addGauge(BUFFERS_WAITING, () -> budget.used(Area.BUFFERS));
+        metrics.addGauge(MEMORY_BUDGET_USED, budget::utilization);
+        metrics.addCounter(STALLED_CLOSED, budget::evicted);
     }
 
     /** Registers a gauge for the applications in maintenance, so that alert rules can exclude them. */
-    public static void maintenance(Metrics metrics, Supplier<? extends Collection<String>> closed) {
-        metrics.gauges(MAINTENANCE, "app", () -> {
+    public static void registerMaintenance(Metrics metrics, Supplier<? extends Collection<String>> closed) {
+        metrics.addGauges(MAINTENANCE, "app", () -> {
             Map<String, Integer> series = new HashMap<>();
             for (String name : new TreeSet<>(closed.get())) {
                 series.put(series.size() < TrafficCollector.MAX_APPLICATIONS ? name : CardinalityLimit.OTHER, 1);
@@ -85,8 +85,8 @@ public final class LoadBalancerMetrics {
      * Registers a gauge for the time until certificates expire. ACME certificates come and go with the applications, so
      * they share a single series, which shows the earliest expiry. Other certificates are labeled by name.
      */
-    public static void certificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
-        metrics.gauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));
+    public static void registerCertificates(Metrics metrics, Supplier<List<CertificateStatus>> source) {
+        metrics.addGauges(CERTIFICATE_EXPIRY, "certificate", () -> secondsLeft(source.get()));
     }
 
     private static Map<String, Double> secondsLeft(List<CertificateStatus> certificates) {

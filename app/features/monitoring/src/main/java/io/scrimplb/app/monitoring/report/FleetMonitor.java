@@ -89,11 +89,11 @@ public final class FleetMonitor implements Feature {
 
     @Override
     public void start() {
-        worker.every(INTERVAL, () -> {
+        worker.repeat(INTERVAL, () -> {
             checks.run();
             poll();
         });
-        worker.every(history.untilNextSample(), history::untilNextSample, this::sample);
+        worker.repeat(history.untilNextSample(), history::untilNextSample, this::sample);
     }
 
     private synchronized void sample() {

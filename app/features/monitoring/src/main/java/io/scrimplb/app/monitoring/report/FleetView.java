@@ -260,18 +260,18 @@ public final class FleetView implements Feature {
             case APPLICATIONS -> list.addAll(Entries.write(ApplicationMerge.merge(byName)));
             case LOAD_BALANCERS -> loadBalancers(byName, list);
             case EVENTS -> list.addAll(Entries.write(EventMerge.merge(byName, argument).stream()));
-            case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
-            case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
+            case REQUESTS -> mergeRequests(byName, LocalReport.MAX_REQUESTS, list);
+            case LOG -> mergeRequests(byName, LogQuery.parse(argument).limit(), list);
             case HISTORY -> list.add(Json.tree(HistoryMerge.merge(HistoryQuery.parse(argument), byName)));
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
             case PROBLEMS ->
                 list.addAll(Entries.write(ProblemMerge.merge(statuses(byName), clusterProblems(byName, silent))));
-            case MEMBERS -> union(select(byName, status -> status.members().stream()), list);
-            case LISTENERS -> union(select(byName, status -> status.listeners().stream()), list);
-            case SEEDS -> union(select(byName, status -> status.seeds().stream()), list);
-            case MACHINES -> union(select(byName, status -> Stream.of(status.host())), list);
-            case ROUTES, CERTIFICATES -> union(byName, list);
+            case MEMBERS -> mergeDistinct(select(byName, status -> status.members().stream()), list);
+            case LISTENERS -> mergeDistinct(select(byName, status -> status.listeners().stream()), list);
+            case SEEDS -> mergeDistinct(select(byName, status -> status.seeds().stream()), list);
+            case MACHINES -> mergeDistinct(select(byName, status -> Stream.of(status.host())), list);
+            case ROUTES, CERTIFICATES -> mergeDistinct(byName, list);
         }
         return merged;
     }
@@ -323,7 +323,7 @@ public final class FleetView implements Feature {
      * {@code since} time count as duplicates, and the earliest time is kept. Each entry names the load balancers that
      * reported it.
      */
-    private static void union(Map<String, ArrayNode> byName, ArrayNode list) {
+    private static void mergeDistinct(Map<String, ArrayNode> byName, ArrayNode list) {
         Map<JsonNode, ObjectNode> merged = new LinkedHashMap<>();
         byName.forEach((name, entries) -> {
             for (JsonNode node : entries) {
@@ -343,7 +343,7 @@ public final class FleetView implements Feature {
     }
 
     /** Merges the request lists, newest first, up to {@code limit} entries. */
-    private static void requests(Map<String, ArrayNode> byName, int limit, ArrayNode list) {
+    private static void mergeRequests(Map<String, ArrayNode> byName, int limit, ArrayNode list) {
         List<ObjectNode> all = new ArrayList<>();
         byName.forEach((name, entries) -> entries.forEach(entry -> {
             if (entry instanceof ObjectNode request) {

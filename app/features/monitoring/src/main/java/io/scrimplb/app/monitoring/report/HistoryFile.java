@@ -114,7 +114,7 @@ final class HistoryFile {
             decode(text, reader);
             return true;
         });
-        file.holds(() -> encode(content));
+        file.setContentSource(() -> encode(content));
     }
 
     boolean isDue(long nowNanos) {
@@ -128,7 +128,7 @@ final class HistoryFile {
         dueNanos = nowNanos + Math.max(shortestPause.toNanos(), TimeUnit.SECONDS.toNanos(seconds));
         var unused = file.save(() -> text).thenAccept(failure -> {
             if (failure.isEmpty()) {
-                file.holds(() -> encode(content));
+                file.setContentSource(() -> encode(content));
             }
         });
     }

@@ -53,7 +53,7 @@ final class LatencyBaseline {
     /**
      * Clears the latest sample when the application disappears. The baseline is kept in case the application returns.
      */
-    void gone() {
+    void clearSample() {
         if (last.count() > 0) {
             last = new LatencyDistribution();
         }

@@ -78,7 +78,7 @@ public final class SavedHistory {
         chartFile.load(history::read);
         eventFile.load(events::read);
         if (replacing) {
-            history.ledger().takesOver();
+            history.ledger().markHandover();
         }
         state = State.OPEN;
     }

@@ -48,10 +48,10 @@ final class StatusChanges {
 
     static List<ClusterEvent> between(Status before, Status after) {
         StatusChanges changes = new StatusChanges(before, after);
-        changes.members();
-        changes.applications();
-        changes.certificates();
-        changes.problems();
+        changes.compareMembers();
+        changes.compareApplications();
+        changes.compareCertificates();
+        changes.compareProblems();
         return changes.events;
     }
 
@@ -61,7 +61,7 @@ final class StatusChanges {
         return map;
     }
 
-    private void members() {
+    private void compareMembers() {
         Map<String, MemberStatus> known = by(before.members(), MemberStatus::id);
         for (MemberStatus member : after.members()) {
             MemberStatus was = known.remove(member.id());
@@ -89,7 +89,7 @@ final class StatusChanges {
                 .forEach(gone -> events.add(ClusterEvent.info("member-left", Target.of(gone), "left the cluster")));
     }
 
-    private void applications() {
+    private void compareApplications() {
         Map<String, ApplicationStatus> known = by(before.applications(), ApplicationStatus::name);
         for (ApplicationStatus application : after.applications()) {
             ApplicationStatus was = known.remove(application.name());
@@ -109,9 +109,9 @@ final class StatusChanges {
                 continue;
             }
             if (!was.endpoints().equals(application.endpoints())) {
-                endpoints(target, was, application);
+                compareEndpoints(target, was, application);
             }
-            versions(target, was, application);
+            compareVersions(target, was, application);
             if (fit(was) && !fit(application)) {
                 events.add(ClusterEvent.error(
                         "application-lost",
@@ -128,7 +128,7 @@ final class StatusChanges {
                         events.add(ClusterEvent.info("application-gone", Target.ofApplication(name), "is gone")));
     }
 
-    private void versions(Target target, ApplicationStatus was, ApplicationStatus application) {
+    private void compareVersions(Target target, ApplicationStatus was, ApplicationStatus application) {
         for (RolloutPlan.Entry version :
                 application.rollout().plan().changesSince(was.rollout().plan())) {
             String kind = "version-" + version.role().label();
@@ -147,7 +147,7 @@ final class StatusChanges {
                                 .containsAll(endpoint.facts().keySet()));
     }
 
-    private void endpoints(Target ofApplication, ApplicationStatus was, ApplicationStatus application) {
+    private void compareEndpoints(Target ofApplication, ApplicationStatus was, ApplicationStatus application) {
         Map<String, EndpointStatus> known =
                 by(was.endpoints(), endpoint -> endpoint.member() + ' ' + endpoint.address());
         Set<String> versions = was.endpoints().stream()
@@ -203,7 +203,7 @@ final class StatusChanges {
                 .orElse("");
     }
 
-    private void certificates() {
+    private void compareCertificates() {
         Map<String, CertificateStatus> known = by(before.certificates(), CertificateStatus::name);
         for (CertificateStatus certificate : after.certificates()) {
             CertificateStatus was = known.get(certificate.name());
@@ -222,7 +222,7 @@ final class StatusChanges {
         }
     }
 
-    private void problems() {
+    private void compareProblems() {
         Set<String> known = texts(before);
         Set<String> now = texts(after);
         for (Problem problem : after.problems()) {

@@ -192,10 +192,10 @@ public final class TrafficHistory {
                 history.add(now, steps, served == null ? Usage.NONE : served, stats == null ? IDLE : stats);
             }
             if (stats == null) {
-                history.latency.gone();
+                history.latency.clearSample();
             } else {
                 history.latency.add(stats.latencies());
-                sample.slowFrom(name, history.latency.slowNanos());
+                sample.setSlowThreshold(name, history.latency.slowNanos());
             }
         });
         uncharted.clear();

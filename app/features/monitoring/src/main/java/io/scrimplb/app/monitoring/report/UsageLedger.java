@@ -229,15 +229,15 @@ final class UsageLedger {
             outageFrom = observedMillis;
             outageTo = nowMillis;
             outageEndNanos = nowNanos;
-            outage(outageFrom, outageTo, 1);
+            addOutage(outageFrom, outageTo, 1);
         } else if (outageTo > Math.max(outageFrom, nowMillis + STALL_SECONDS * MILLIS)) {
             // The clock was fast at startup and has since been corrected. Subtract the excess downtime that was
             // recorded for the restart.
             long end = Math.max(outageFrom, nowMillis - TimeUnit.NANOSECONDS.toMillis(nowNanos - outageEndNanos));
-            outage(end, outageTo, -1);
+            addOutage(end, outageTo, -1);
             outageTo = end;
         } else if (seconds > STALL_SECONDS && alone) {
-            outage(nowMillis - seconds * MILLIS, nowMillis, 1);
+            addOutage(nowMillis - seconds * MILLIS, nowMillis, 1);
         }
         observedMillis = nowMillis;
         return seconds > STALL_SECONDS ? 0 : seconds;
@@ -248,7 +248,7 @@ final class UsageLedger {
      *
      * @param sign 1 to add the downtime, or -1 to undo an earlier addition
      */
-    private void outage(long fromMillis, long toMillis, int sign) {
+    private void addOutage(long fromMillis, long toMillis, int sign) {
         hasUnsavedOutage = true;
         int affected = 0;
         for (Account account : accounts.values()) {
@@ -278,7 +278,7 @@ final class UsageLedger {
     }
 
     /** Records that this process started through a handover, so the restart caused no downtime. */
-    synchronized void takesOver() {
+    synchronized void markHandover() {
         alone = false;
     }
 

@@ -72,7 +72,7 @@ class MetricsTest {
         endpoint.ended(0, 200, NOW);
         traffic.endpoints.add(endpoint);
         ApplicationCounters application = new ApplicationCounters("blog", 2);
-        application.error(0, ErrorCause.CONNECT_FAILED);
+        application.countError(0, ErrorCause.CONNECT_FAILED);
         application.retry(1);
         application.retry(1);
         traffic.applications.add(application);
@@ -88,7 +88,7 @@ class MetricsTest {
     @Test
     void trafficHasTheDocumentedNames() throws IOException {
         someTraffic();
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         String backend = "{app=\"blog\",backend=\"web-1@10.0.0.3:3000\"";
         assertThat(scrape())
                 .containsEntry("scrimp_requests_total{app=\"blog\",code_class=\"2xx\",listener=\"8080\"}", 1.0)
@@ -115,10 +115,10 @@ class MetricsTest {
 
     @Test
     void clusterAndSeedsAreShown() throws IOException {
-        ClusterMetrics.members(metrics, role -> role == Role.BACKEND ? 3 : 2);
+        ClusterMetrics.registerMembers(metrics, role -> role == Role.BACKEND ? 3 : 2);
         ClusterMetrics.memberChanged(metrics, Role.BACKEND, MemberEvent.JOIN);
         ClusterMetrics.memberChanged(metrics, Role.BACKEND, MemberEvent.JOIN);
-        metrics.counter(AppMetrics.SEED_PUSHES, "provider", "s3", "result", "ok")
+        metrics.addCounter(AppMetrics.SEED_PUSHES, "provider", "s3", "result", "ok")
                 .increment();
         assertThat(scrape())
                 .containsEntry("scrimp_members{role=\"backend\"}", 3.0)
@@ -142,7 +142,7 @@ class MetricsTest {
     @Test
     void refusedAndDroppedMessagesAreShown() throws IOException {
         AtomicReference<MembershipStats> stats = new AtomicReference<>(new MembershipStats(1, 2, 3, 5, 6));
-        ClusterMetrics.messages(metrics, stats::get);
+        ClusterMetrics.registerMessages(metrics, stats::get);
         assertThat(scrape()).containsEntry("scrimp_member_messages_refused_total{reason=\"hostile\"}", 2.0);
         stats.set(new MembershipStats(5, 6, 7, 9, 10));
         System.gc();
@@ -173,7 +173,7 @@ class MetricsTest {
     @Test
     void removedThingsHaveNoSeries() throws IOException {
         someTraffic();
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape().keySet()).anyMatch(series -> series.contains("web-1"));
         traffic.endpoints.clear();
         traffic.requests.clear();
@@ -188,7 +188,7 @@ class MetricsTest {
             counters.finished(0, 200, 1_000_000, NOW);
             traffic.requests.add(counters);
         }
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         String other = "scrimp_requests_total{app=\"other\",code_class=\"2xx\",listener=\"8080\"}";
         // One series is reserved for requests without an application.
         assertThat(scrape()).containsEntry(other, 11.0);
@@ -208,14 +208,14 @@ class MetricsTest {
             counters.begun(0, NOW);
             traffic.endpoints.add(counters);
         }
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape()).containsEntry("scrimp_backend_inflight{app=\"blog\",backend=\"other\"}", 5.0);
     }
 
     @Test
     void aHostileNameCannotForgeALine() throws IOException {
         traffic.requests.add(new RequestCounters("x\"} 1\nscrimp_forged 1", "8080", 1));
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape()).doesNotContainKey("scrimp_forged");
     }
 
@@ -235,7 +235,7 @@ class MetricsTest {
         for (int i = 0; i < LoadBalancerMetrics.MAX_CERTIFICATES + 10; i++) {
             many.add(certificate(i + ".pem", now.plusSeconds(1000 + 100L * i)));
         }
-        LoadBalancerMetrics.certificates(metrics, () -> many);
+        LoadBalancerMetrics.registerCertificates(metrics, () -> many);
 
         Map<String, Double> series = scrape();
         assertThat(series.get("scrimp_certificate_expiry_seconds{certificate=\"over.pem\"}"))
@@ -250,7 +250,7 @@ class MetricsTest {
     @Test
     void orderedCertificatesShareOneSeriesWithoutAHost() throws IOException {
         Instant now = Instant.now();
-        LoadBalancerMetrics.certificates(
+        LoadBalancerMetrics.registerCertificates(
                 metrics,
                 () -> List.of(
                         certificate("chain.pem", now.plusSeconds(900)),

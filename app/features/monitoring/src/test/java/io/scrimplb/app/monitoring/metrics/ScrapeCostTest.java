@@ -38,8 +38,8 @@ class ScrapeCostTest {
             }
             traffic.requests.add(requests);
             ApplicationCounters faults = new ApplicationCounters(name, 1);
-            faults.error(0, ErrorCause.CONNECT_FAILED);
-            faults.error(0, ErrorCause.CLIENT_ABORTED);
+            faults.countError(0, ErrorCause.CONNECT_FAILED);
+            faults.countError(0, ErrorCause.CLIENT_ABORTED);
             traffic.applications.add(faults);
             List<UpstreamCondition.OfEndpoint> states = new ArrayList<>();
             for (int e = 0; e < ENDPOINTS; e++) {
@@ -54,7 +54,7 @@ class ScrapeCostTest {
             }
             traffic.conditions.add(new UpstreamCondition(name, 0, states));
         }
-        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
+        LoadBalancerMetrics.registerTraffic(metrics, traffic, UnaryOperator.identity());
     }
 
     @AfterEach

@@ -82,7 +82,7 @@ final class FailureEventsTest {
                 .write(failed);
     }
 
-    private List<String> told() {
+    private List<String> reported() {
         return fleet.get("lb-a").events.since("").findValuesAsText("message");
     }
 
@@ -93,25 +93,25 @@ final class FailureEventsTest {
         keepRequest("lb-a", 500, null);
         keepRequest("lb-a", 502, ErrorCause.CONNECT_FAILED);
         serve("lb-a", 10, 60, 40);
-        assertThat(told()).singleElement().asString().endsWith("% of requests are failing with status 500");
+        assertThat(reported()).singleElement().asString().endsWith("% of requests are failing with status 500");
 
         serve("lb-a", FailureEvents.SAMPLES_TO_END - 1, 100, 0);
-        assertThat(told()).hasSize(1);
+        assertThat(reported()).hasSize(1);
         serve("lb-a", 5, 100, 0);
-        assertThat(told()).hasSize(2).last().asString().matches("requests stopped failing after \\d+ s");
+        assertThat(reported()).hasSize(2).last().asString().matches("requests stopped failing after \\d+ s");
     }
 
     @Test
     void aBurstOfErrorsAndAShareNearTheLimitAreToldOnceAtMost() {
         serve("lb-a", 1, 10, 90);
         serve("lb-a", 10, 100, 0);
-        assertThat(told()).isEmpty();
+        assertThat(reported()).isEmpty();
 
         for (int i = 0; i < 10; i++) {
             serve("lb-a", 8, 96, 4);
             serve("lb-a", 5, 98, 2);
         }
-        assertThat(told()).hasSize(1);
+        assertThat(reported()).hasSize(1);
     }
 
     @Test
@@ -130,13 +130,13 @@ final class FailureEventsTest {
         ApplicationCounters application = new ApplicationCounters("blog", 1);
         fleet.get("lb-a").traffic.applications.add(application);
         for (int i = 0; i < 100; i++) {
-            application.error(0, ErrorCause.MAINTENANCE);
+            application.countError(0, ErrorCause.MAINTENANCE);
         }
         serve("lb-a", 1, 0, 100);
         for (int i = 0; i < 10; i++) {
             fleet.get("lb-a").history.sample(nanos - STEP.toNanos());
         }
 
-        assertThat(told()).isEmpty();
+        assertThat(reported()).isEmpty();
     }
 }

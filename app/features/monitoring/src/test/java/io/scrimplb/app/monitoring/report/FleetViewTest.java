@@ -174,7 +174,7 @@ final class FleetViewTest {
     @Test
     void aFailureIsCountedByItsCause() {
         serve("lb-b", "blog", 1, 10);
-        fleet.get("lb-b").traffic.applications.get(0).error(0, ErrorCause.CONNECT_FAILED);
+        fleet.get("lb-b").traffic.applications.get(0).countError(0, ErrorCause.CONNECT_FAILED);
 
         JsonNode blog = read("lb-a", FleetPart.APPLICATIONS, "blog")
                 .path("applications")

@@ -132,9 +132,9 @@ public final class RolloutService implements Feature, TableStorage<RolloutMessag
 
     @Override
     public void start() {
-        rollouts.whenFirstActive(() -> {
+        rollouts.runWhenFirstActive(() -> {
             lastTickNanos = worker.nanoTime();
-            worker.every(TICK, this::askForTick);
+            worker.repeat(TICK, this::askForTick);
         });
         // When we learn whether a version is up or down, tell the other load balancers at once. They need our
         // confirmation of an outage before they fail over, and may be holding client requests until then.

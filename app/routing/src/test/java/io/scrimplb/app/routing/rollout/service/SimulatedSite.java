@@ -176,7 +176,7 @@ final class SimulatedSite {
         private CompletableFuture<?> change(Predicate<Registry> change) {
             return control.submit(() -> {
                         boolean changed = change.test(registry) | registry.expire();
-                        for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
+                        for (InetSocketAddress endpoint : registry.takeEndpointsToCheck()) {
                             changed |= registry.checked(endpoint, accepts(endpoint));
                         }
                         if (changed) {
@@ -216,11 +216,11 @@ final class SimulatedSite {
             }
             var unused = change(known -> {
                 joined = true;
-                boolean changed = known.view(new ClusterView(view.get().self(), members, Set.of()))
+                boolean changed = known.applyView(new ClusterView(view.get().self(), members, Set.of()))
                         .changed();
                 for (Member member : members) {
                     if (announcements.containsKey(member)) {
-                        changed |= known.announced(
+                        changed |= known.applyAnnouncement(
                                 member,
                                 announcements.get(member),
                                 new MemberFacts(

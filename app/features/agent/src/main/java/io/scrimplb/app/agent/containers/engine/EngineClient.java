@@ -81,7 +81,7 @@ public final class EngineClient implements AutoCloseable {
         /** Called once the subscription is active. All later events will be reported. */
         void subscribed(boolean podman);
 
-        void event(EngineReplies.Event event);
+        void onEvent(EngineReplies.Event event);
     }
 
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -256,7 +256,7 @@ public final class EngineClient implements AutoCloseable {
                 if (events != null && line > 0) {
                     JsonNode event = Json.parse(body.toByteArray());
                     if (event.isObject()) {
-                        events.event(Json.read(event, EngineReplies.Event.class));
+                        events.onEvent(Json.read(event, EngineReplies.Event.class));
                     }
                     body.reset();
                 }

@@ -129,9 +129,9 @@ public final class Orchestrator implements AutoCloseable {
         topics.heartbeats.subscribe(worker, this::received);
 
         topics.reports.subscribe(worker, (from, reports) -> collector.reported(reports.byMember(), now()));
-        worker.every(Duration.ZERO, BEAT, this::beat);
-        database.ifPresent(store -> databaseWorker.every(Duration.ZERO, BEAT, () -> store.renew(master)));
-        prometheus.ifPresent(queries -> queryWorker.every(Duration.ZERO, QUERY_INTERVAL, () -> ask(queries)));
+        worker.repeat(Duration.ZERO, BEAT, this::beat);
+        database.ifPresent(store -> databaseWorker.repeat(Duration.ZERO, BEAT, () -> store.renew(master)));
+        prometheus.ifPresent(queries -> queryWorker.repeat(Duration.ZERO, QUERY_INTERVAL, () -> ask(queries)));
     }
 
     private void ask(PrometheusQueries queries) {

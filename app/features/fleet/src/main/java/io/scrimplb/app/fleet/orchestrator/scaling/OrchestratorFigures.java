@@ -62,11 +62,11 @@ public record OrchestratorFigures(
      * counts each machine once.
      */
     public static void register(Metrics metrics, Supplier<OrchestratorFigures> source) {
-        metrics.gauge(ORCHESTRATOR_MASTER, () -> source.get().master() ? 1 : 0);
-        metrics.gauge(ORCHESTRATOR_TERM, () -> source.get().term());
-        metrics.gauges(MACHINES_WANTED, "group", () -> source.get().byGroup(Machines::wanted));
-        metrics.gauges(MACHINES_PRESENT, "group", () -> source.get().byGroup(Machines::present));
-        DECISIONS.forEach(kind -> metrics.counter(
+        metrics.addGauge(ORCHESTRATOR_MASTER, () -> source.get().master() ? 1 : 0);
+        metrics.addGauge(ORCHESTRATOR_TERM, () -> source.get().term());
+        metrics.addGauges(MACHINES_WANTED, "group", () -> source.get().byGroup(Machines::wanted));
+        metrics.addGauges(MACHINES_PRESENT, "group", () -> source.get().byGroup(Machines::present));
+        DECISIONS.forEach(kind -> metrics.addCounter(
                 ORCHESTRATOR_DECISIONS, () -> source.get().decisions().getOrDefault(kind, 0L), "event", kind));
     }
 

@@ -124,7 +124,7 @@ final class Scaler {
      * Records that a request to create or remove a machine is in progress. The scaler makes no further decisions until
      * {@link #finished} reports the result.
      */
-    void calling() {
+    void markCalling() {
         calling = true;
     }
 
@@ -151,13 +151,15 @@ final class Scaler {
      * Decides what to do next for this group, such as ordering or draining a machine. Returns empty if there is nothing
      * to do. Call this several times per second. If the caller cannot carry out a decision, a later call decides again.
      */
-    Optional<Step> next(Ledger ledger, LoadSnapshot snapshot, boolean mayAdd, boolean mayRemove, long now) {
+    Optional<Step> decide(Ledger ledger, LoadSnapshot snapshot, boolean mayAdd, boolean mayRemove, long now) {
         List<Machine> own = ledger.machinesOf(group.name());
         List<Member> members = snapshot.membersOf(group);
         observe(own, members, snapshot, mayRemove, now);
         Outcome outcome = outcomes.poll();
         if (outcome != null) {
-            return own.contains(outcome.call().machine()) ? Optional.of(after(outcome, ledger, now)) : Optional.empty();
+            return own.contains(outcome.call().machine())
+                    ? Optional.of(applyOutcome(outcome, ledger, now))
+                    : Optional.empty();
         }
         if (calling) {
             return Optional.empty();
@@ -279,7 +281,7 @@ final class Scaler {
                 });
     }
 
-    private Step after(Outcome outcome, Ledger ledger, long now) {
+    private Step applyOutcome(Outcome outcome, Ledger ledger, long now) {
         Machine machine = outcome.call().machine();
         String why = outcome.failure().orElse(null);
         if (outcome.call().adds()) {

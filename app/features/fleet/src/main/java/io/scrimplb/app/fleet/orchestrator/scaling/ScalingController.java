@@ -93,7 +93,7 @@ final class ScalingController {
         Optional<Scaler.Call> call = safe.flatMap(Scaler.Step::call)
                 .map(due -> new Scaler.Call(due.machine(), held.version().term()));
         if (call.isPresent()) {
-            scalerOf(call.get()).ifPresent(Scaler::calling);
+            scalerOf(call.get()).ifPresent(Scaler::markCalling);
         } else {
             decide(snapshot, now).ifPresent(step -> {
                 Ledger next = step.ledger().next(held.version().term());
@@ -123,7 +123,7 @@ final class ScalingController {
         }
         for (Scaler scaler : scalers.values()) {
             Optional<Scaler.Step> step =
-                    scaler.next(ledger, snapshot, addsInMinority || minority.isEmpty(), minority.isEmpty(), now);
+                    scaler.decide(ledger, snapshot, addsInMinority || minority.isEmpty(), minority.isEmpty(), now);
             if (step.isPresent()) {
                 return step;
             }

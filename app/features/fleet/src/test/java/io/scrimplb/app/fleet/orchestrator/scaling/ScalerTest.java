@@ -55,7 +55,7 @@ class ScalerTest {
             reports.keySet().removeAll(silent);
             LoadSnapshot snapshot = new LoadSnapshot(
                     cpu.keySet().stream().map(Simulation::member).toList(), reports, Map.of(), Map.of());
-            scaler.next(ledger, snapshot, true, true, now).ifPresent(step -> {
+            scaler.decide(ledger, snapshot, true, true, now).ifPresent(step -> {
                 ledger = Json.read(Json.tree(step.ledger()), Ledger.class);
                 step.event().ifPresent(event -> events.add(event.kind() + ": " + event.message()));
                 step.call().ifPresent(call -> {
@@ -125,7 +125,7 @@ class ScalerTest {
                 Map.of(name, new LoadReport(true, true, Map.of())),
                 Map.of(),
                 Map.of());
-        assertThat(scaler.next(ledger, snapshot, true, true, now).flatMap(Scaler.Step::event))
+        assertThat(scaler.decide(ledger, snapshot, true, true, now).flatMap(Scaler.Step::event))
                 .hasValueSatisfying(event -> assertThat(event.kind()).isEqualTo("machine-joined"));
     }
 
