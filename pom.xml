@@ -26,22 +26,22 @@
     <netty.version>4.2.22.Final</netty.version>
     <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
-    <jackson.version>2.22.1</jackson.version>
-    <micrometer.version>1.17.2</micrometer.version>
+    <jackson.version>2.22.4</jackson.version>
+    <micrometer.version>1.17.4</micrometer.version>
     <prometheus.version>1.7.0</prometheus.version>
     <slf4j.version>2.0.20</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <semver4j.version>6.0.0</semver4j.version>
     <postgresql.version>42.7.15</postgresql.version>
-    <dnsjava.version>3.6.3</dnsjava.version>
-    <zstd-jni.version>1.6.0-1</zstd-jni.version>
+    <dnsjava.version>3.6.5</dnsjava.version>
+    <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <jose4j.version>0.9.7</jose4j.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <commons-codec.version>1.23.0</commons-codec.version>
-    <awssdk.version>2.57.8</awssdk.version>
+    <awssdk.version>2.57.13</awssdk.version>
     <graalvm.version>25.0.4</graalvm.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <preact.version>10.28.0</preact.version>
@@ -52,10 +52,10 @@
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jmh.version>1.37</jmh.version>
-    <grpc.version>1.76.0</grpc.version>
+    <grpc.version>1.76.3</grpc.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <!-- Arguments for the compiler, which refuses an empty one. The profile "lint" turns Error Prone and NullAway on. -->
