@@ -157,6 +157,30 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The integration tests use the same clients. -->
+            <id>shared-tests</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <!-- Also with maven.test.skip: app/main needs the file, even if it is empty. -->
+              <skip>false</skip>
+              <includes>
+                <include>io/scrimplb/proxy/partners/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <profile>
       <!--

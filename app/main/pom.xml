@@ -58,6 +58,13 @@
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-proxy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
       <artifactId>scrimp-core</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

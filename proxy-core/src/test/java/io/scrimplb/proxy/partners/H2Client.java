@@ -55,6 +55,7 @@ public final class H2Client implements AutoCloseable {
     private final List<H2Frame> unread = new ArrayList<>();
     private boolean givesWindows = true;
     private boolean answers = true;
+    private boolean goingAway;
     private int nextStream = 1;
 
     private H2Client(Socket socket) throws IOException {
@@ -203,6 +204,7 @@ public final class H2Client implements AutoCloseable {
         int length = (header[0] & 0xff) << 16 | (header[1] & 0xff) << 8 | header[2] & 0xff;
         int stream = (header[5] & 0x7f) << 24 | (header[6] & 0xff) << 16 | (header[7] & 0xff) << 8 | header[8] & 0xff;
         H2Frame frame = new H2Frame(header[3], header[4] & 0xff, stream, reader.exactly(length));
+        goingAway |= frame.is(H2Frame.GOAWAY);
         boolean ack = (frame.flags() & H2Frame.ACK) != 0;
         if (answers && frame.is(H2Frame.SETTINGS) && !ack) {
             sendAsFarAsTaken(H2Frame.of(H2Frame.SETTINGS, H2Frame.ACK, 0));
@@ -286,6 +288,11 @@ public final class H2Client implements AutoCloseable {
 
     public Response fetch(String authority, String path, String... more) throws IOException {
         return response(get(authority, path, more));
+    }
+
+    /** Whether a GOAWAY has been read, so that the connection takes no further request. */
+    public boolean isGoingAway() {
+        return goingAway;
     }
 
     /** The error code of the GOAWAY before the proxy closes the connection; -1 if there was none. */

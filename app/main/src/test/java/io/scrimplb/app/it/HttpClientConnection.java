@@ -1,7 +1,9 @@
 package io.scrimplb.app.it;
 
+import io.scrimplb.proxy.partners.MessageHead;
+import io.scrimplb.proxy.partners.ReceivedBody;
+import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.testing.Patience;
-import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -24,7 +26,7 @@ final class HttpClientConnection implements AutoCloseable {
     static final int TIMEOUT_MILLIS = Patience.onQuietMachine(30_000);
 
     private final Socket socket;
-    private final InputStream in;
+    private final WireReader reader;
 
     /** @param headers names in lower case; the last of one name counts */
     record Reply(int status, Map<String, String> headers, String body) {}
@@ -35,7 +37,7 @@ final class HttpClientConnection implements AutoCloseable {
 
     private HttpClientConnection(Socket connected) throws IOException {
         socket = connected;
-        in = new BufferedInputStream(connected.getInputStream());
+        reader = new WireReader(connected.getInputStream());
     }
 
     /** By TLS, for a host that the certificate has to be for. */
@@ -97,43 +99,20 @@ final class HttpClientConnection implements AutoCloseable {
     }
 
     Reply receive() throws IOException {
-        return receive(in);
+        return receive(reader);
     }
 
+    /** Reads the last response of a stream. */
     static Reply receive(InputStream in) throws IOException {
-        String[] statusLine = line(in).split(" ", 3);
-        Map<String, String> headers = headers(in);
-        int status = Integer.parseInt(statusLine[1]);
-        byte[] body;
-        if (headers.getOrDefault("transfer-encoding", "").equalsIgnoreCase("chunked")) {
-            body = chunks(in);
-        } else if (headers.containsKey("content-length")) {
-            body = exactly(in, Integer.parseInt(headers.get("content-length")));
-        } else {
-            body = in.readAllBytes();
-        }
-        return new Reply(status, headers, new String(body, StandardCharsets.UTF_8));
+        return receive(new WireReader(in));
     }
 
-    private static byte[] chunks(InputStream in) throws IOException {
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        while (true) {
-            int size = Integer.parseInt(line(in).split(";", 2)[0].trim(), 16);
-            if (size == 0) {
-                headers(in);
-                return body.toByteArray();
-            }
-            body.writeBytes(exactly(in, size));
-            line(in);
-        }
-    }
-
-    private static byte[] exactly(InputStream in, int length) throws IOException {
-        byte[] bytes = in.readNBytes(length);
-        if (bytes.length < length) {
-            throw new EOFException("body cut after " + bytes.length + " of " + length + " bytes");
-        }
-        return bytes;
+    private static Reply receive(WireReader reader) throws IOException {
+        MessageHead head = reader.head().orElseThrow(() -> new EOFException("closed without a response"));
+        Map<String, String> headers = new LinkedHashMap<>();
+        head.fields().forEach(field -> headers.put(field.name().toLowerCase(Locale.ROOT), field.value()));
+        byte[] body = ReceivedBody.ofResponse("GET", head, reader).readAllBytes();
+        return new Reply(head.status(), headers, new String(body, StandardCharsets.UTF_8));
     }
 
     static Map<String, String> headers(InputStream in) throws IOException {

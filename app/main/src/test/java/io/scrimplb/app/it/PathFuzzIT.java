@@ -9,10 +9,15 @@ import static org.assertj.core.api.Assertions.fail;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.it.HttpClientConnection.Reply;
+import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.testing.TestSize;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -287,9 +292,23 @@ class PathFuzzIT {
     }
 
     private int sendByHttp2(Random random, int most) throws Exception {
-        try (Http2ClientConnection connection = new Http2ClientConnection(port)) {
-            return send(random, most, HTTP_2, connection::get);
+        try (H2Client client = H2Client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+            return send(random, most, HTTP_2, (host, target) -> getByHttp2(client, host, target));
         }
+    }
+
+    private static Reply getByHttp2(H2Client client, String host, String target) throws Exception {
+        H2Client.Response response = client.fetch(host, target);
+        assertThat(response.head()).as("the response to %s%s", host, target).isNotEmpty();
+        Map<String, String> headers = new HashMap<>();
+        for (String field : response.head()) {
+            String[] nameAndValue = field.split(": ", 2);
+            headers.put(nameAndValue[0], nameAndValue[1]);
+        }
+        if (client.isGoingAway()) {
+            headers.put("connection", "close");
+        }
+        return new Reply(response.status(), headers, new String(response.body(), StandardCharsets.ISO_8859_1));
     }
 
     /** Sends requests until the load balancer closes the connection, and returns their number. */

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -198,14 +200,16 @@ final class Rig implements AfterEachCallback {
         return process;
     }
 
-    /** A main class of these tests that needs only the JDK, on a host. */
+    /** A main class of these tests that needs no library, on a host. */
     Scrimp main(Class<?> main, Fabric fabric, String host, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(fabric.on(host));
         command.addAll(List.of(
                 thisJava().toString(), "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
         command.add("-Dscrimp.test.full=" + Boolean.getBoolean("scrimp.test.full"));
-        command.addAll(
-                List.of("-cp", classPathOf(main) + File.pathSeparator + classPathOf(Patience.class), main.getName()));
+        String classPath = Stream.of(main, Patience.class, WireReader.class)
+                .map(type -> classPathOf(type).toString())
+                .collect(Collectors.joining(File.pathSeparator));
+        command.addAll(List.of("-cp", classPath, main.getName()));
         command.addAll(List.of(arguments));
         return launch(main.getSimpleName() + " on " + host, command, Path.of("."), Map.of());
     }

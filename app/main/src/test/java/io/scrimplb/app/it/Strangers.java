@@ -6,7 +6,6 @@ import io.scrimplb.app.it.HttpClientConnection.Reply;
 import io.scrimplb.app.it.Intent.Duty;
 import io.scrimplb.app.it.Intent.Url;
 import io.scrimplb.testing.Patience;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -57,7 +56,7 @@ final class Strangers implements AutoCloseable {
             socket.connect(new InetSocketAddress("127.0.0.1", port), PATIENCE_MILLIS);
             String request = "GET " + url.path() + " HTTP/1.1\r\nHost: " + url.site() + ".test\r\n" + headers + "\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            return Optional.of(HttpClientConnection.receive(new BufferedInputStream(socket.getInputStream())));
+            return Optional.of(HttpClientConnection.receive(socket.getInputStream()));
         } catch (IOException e) {
             return Optional.empty();
         }
