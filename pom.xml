@@ -69,6 +69,8 @@
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
     <!-- The time limit for all integration tests of a process together; 0 for none. -->
     <scrimp.it.seconds>3600</scrimp.it.seconds>
+    <!-- Few per core, because each integration test starts several processes. .ci/full takes one, because it measures time. -->
+    <scrimp.it.forks>1.5C</scrimp.it.forks>
     <!-- How often an integration test that has failed is run again. -->
     <scrimp.it.reruns>1</scrimp.it.reruns>
     <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/full selects the others. -->
@@ -504,8 +506,7 @@
             <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
-            <!-- One fork per core, because each test starts several processes. -->
-            <forkCount>1C</forkCount>
+            <forkCount>${scrimp.it.forks}</forkCount>
             <!-- The summary at the end of the build names a test that passed only when rerun. Unit tests are never rerun. -->
             <rerunFailingTestsCount>${scrimp.it.reruns}</rerunFailingTestsCount>
             <runOrder>alphabetical</runOrder>

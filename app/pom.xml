@@ -26,6 +26,8 @@
   <properties>
     <!-- The tests of all modules run in this directory, because they read docs and dist, and start target/scrimp-proxy.jar. -->
     <scrimp.test.directory>${project.basedir}/..</scrimp.test.directory>
+    <!-- The tests wait for timers about two thirds of their time. .ci/full takes fewer virtual machines, because it measures time. -->
+    <scrimp.test.forks>4</scrimp.test.forks>
   </properties>
 
   <dependencies>
@@ -52,8 +54,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <workingDirectory>${scrimp.test.directory}</workingDirectory>
-          <!-- These tests compute more than they wait. -->
-          <forkCount>2</forkCount>
+          <forkCount>${scrimp.test.forks}</forkCount>
         </configuration>
       </plugin>
       <plugin>

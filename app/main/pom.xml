@@ -16,6 +16,8 @@
   <properties>
     <!-- The jar is app/target/scrimp-proxy.jar. -->
     <scrimp.output>${project.basedir}/../target</scrimp.output>
+    <!-- No other module is tested at the same time. -->
+    <scrimp.test.forks>5</scrimp.test.forks>
   </properties>
 
   <dependencies>
@@ -174,13 +176,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- No other module is tested at the same time. -->
-          <forkCount>3</forkCount>
-        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>

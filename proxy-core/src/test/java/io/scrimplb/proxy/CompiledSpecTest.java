@@ -55,7 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class CompiledSpecTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));
 
-    private static final int STEPS = TestSize.of(150, 400);
+    private static final int STEPS = TestSize.of(100, 400);
 
     private static Snapshot snapshot(CompiledSpec compiled, Map<String, ListenerHandle> handles) {
         Map<ListenerHandle, ListenerSpec> specs = new HashMap<>();

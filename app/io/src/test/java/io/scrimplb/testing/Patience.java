@@ -43,11 +43,19 @@ public final class Patience {
         return TestSize.of(PATIENCE_MILLIS, millis);
     }
 
-    /** Makes {@link #PATIENCE} the default timeout of Awaitility. JUnit loads this extension in every module. */
+    /**
+     * Makes {@link #PATIENCE} the default timeout of Awaitility, and lets it poll at once and then ever less often. By
+     * itself, it would sleep for a tenth of a second before each poll. JUnit loads this extension in every module.
+     */
     public static final class AwaitilityDefault implements BeforeAllCallback {
+        private static final long PAUSE_STEP_MILLIS = 5;
+        private static final long LONGEST_PAUSE_MILLIS = 100;
+
         @Override
         public void beforeAll(ExtensionContext context) {
             Awaitility.setDefaultTimeout(PATIENCE);
+            Awaitility.setDefaultPollInterval(
+                    (polls, previous) -> Duration.ofMillis(Math.min(polls * PAUSE_STEP_MILLIS, LONGEST_PAUSE_MILLIS)));
         }
     }
 }

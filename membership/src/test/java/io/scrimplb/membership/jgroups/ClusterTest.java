@@ -58,10 +58,18 @@ abstract class ClusterTest {
     final TestSeeds seeds = new TestSeeds();
     private final List<Node> nodes = new CopyOnWriteArrayList<>();
 
+    /** Backends leave first. A member that leaves together with its coordinator waits a second for an answer. */
     @AfterEach
     void takeDown() {
-        List<Thread> closing =
-                nodes.stream().map(node -> new Thread(node.membership()::close)).toList();
+        closeAll(Role.BACKEND);
+        closeAll(Role.LOAD_BALANCER);
+    }
+
+    private void closeAll(Role role) {
+        List<Thread> closing = nodes.stream()
+                .filter(node -> node.membership().view().self().role() == role)
+                .map(node -> new Thread(node.membership()::close))
+                .toList();
         closing.forEach(Thread::start);
         closing.forEach(thread -> {
             try {

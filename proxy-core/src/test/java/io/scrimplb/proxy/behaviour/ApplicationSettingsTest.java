@@ -109,6 +109,7 @@ class ApplicationSettingsTest {
                         UpstreamSpec.local("paused", new MaintenanceSpec("back at noon", Optional.empty(), List.of())))
                 .filters(PAGES)
                 .upstream("other", failing)
+                .queue(SpecBuilder.NO_WAITING)
                 .route("a.test", "/", "app")
                 .route("a.test", "/closed", "closed")
                 .route("a.test", "/paused", "paused")

@@ -65,7 +65,7 @@ class MemberReportsTest {
 
     @Test
     void drainingEndpointIsNotUsedEvenIfThereIsNoOther() throws Exception {
-        proxy.start(SpecBuilder.tcpTo(a.address()));
+        proxy.start(SpecBuilder.tcpTo(a.address()).queue(SpecBuilder.BRIEF_WAITING));
         report(a.address(), DRAINING);
 
         try (RawClient client = RawClient.connect(proxy.address("raw"))) {

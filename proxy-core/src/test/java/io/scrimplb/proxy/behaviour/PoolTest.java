@@ -69,7 +69,7 @@ class PoolTest {
         RawClient client = proxy.client();
         assertThat(client.get("a.test", "/").text()).isEqualTo("a");
 
-        proxy.swap(SpecBuilder.webTo().revision(2));
+        proxy.swap(SpecBuilder.webTo().queue(SpecBuilder.BRIEF_WAITING).revision(2));
         assertThat(client.get("a.test", "/").status()).isEqualTo(503);
         proxy.swap(SpecBuilder.webTo(endpoint.address()).revision(3));
 

@@ -24,6 +24,7 @@ import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -39,6 +40,10 @@ final class SpecBuilder {
 
     /** Requests to an application without an endpoint get 503 at once. */
     static final QueueSpec NO_WAITING = new QueueSpec(Integer.MAX_VALUE, 0, Duration.ZERO);
+
+    /** For a request that waits for an endpoint in vain. Only {@code .ci/full} sits out the default of five seconds. */
+    static final QueueSpec BRIEF_WAITING =
+            new QueueSpec(Integer.MAX_VALUE, 100, Duration.ofMillis(TestSize.of(100, 5_000)));
 
     private final List<ListenerSpec> listeners = new ArrayList<>();
     private final List<RouteSpec> routes = new ArrayList<>();

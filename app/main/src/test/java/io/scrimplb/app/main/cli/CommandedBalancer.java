@@ -15,6 +15,7 @@ import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -37,7 +38,7 @@ import java.util.stream.Stream;
 final class CommandedBalancer implements AutoCloseable {
     static final String ADMIN_TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
-    private static final String SECRET = "Zx81LqP0vB7nTc4YhW2mKd9RfG6sJa3UeN5oXi1CtVb";
+    private static final String SECRET = ClusterSecret.generate().reveal();
 
     private final Path directory;
     private final HttpServer origin;

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The planner's promises, checked after each event of generated histories. A failure names its seed. */
 class PlannerPropertiesTest {
 
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", 20);
+    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(8, 40));
     private static final int EVENTS = 60;
 
     private static final List<String> NAMES = List.of("blog", "shop", "wiki");
