@@ -16,6 +16,8 @@
   <properties>
     <!-- The jar is app/target/scrimp-proxy.jar. -->
     <scrimp.output>${project.basedir}/../target</scrimp.output>
+    <!-- No other module is tested at the same time. -->
+    <scrimp.test.forks>5</scrimp.test.forks>
   </properties>
 
   <dependencies>
@@ -54,6 +56,13 @@
     <dependency>
       <groupId>jakarta.servlet</groupId>
       <artifactId>jakarta.servlet-api</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.scrimplb</groupId>
+      <artifactId>scrimp-proxy-core</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -167,13 +176,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- No other module is tested at the same time. -->
-          <forkCount>3</forkCount>
-        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-failsafe-plugin</artifactId>
