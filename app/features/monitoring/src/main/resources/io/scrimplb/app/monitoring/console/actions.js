@@ -2,32 +2,47 @@
 import { applicationPath, read, readDocument, send } from './api.js';
 import { ask, change } from './changes.js';
 import { list, plural } from './format.js';
-import { Field, html, notify, Select } from './ui.js';
+import { Field, html, notifyFailure, Select } from './ui.js';
 
+/** @import { Question } from './changes.js' */
+
+/** @typedef {keyof typeof DECISIONS} Decision */
+
+/**
+ * @param {string} application
+ * @param {Api.Endpoint} endpoint
+ * @param {{ state?: string | null, weight?: number }} values
+ */
 const ofEndpoint = (application, endpoint, values) => ({
   document: `applications/${application}`,
   body: { endpoints: { [endpoint.address]: values } },
 });
+
+/** @param {string} state */
 const verb = state => (state === 'disabled' ? 'Disable' : 'Drain');
 
+const PAUSES = [
+  ['draining', 'Briefly: health checks continue (drain)'],
+  ['disabled', 'Longer: health checks stop too (disable)'],
+];
+
+/** @type {Omit<Question<{ state: string }>, 'title'>} */
 const outOfService = {
   initial: { state: 'draining' },
-  fields: field => html`<${Select} label="For how long" ...${field('state')}
-    options=${[['draining', 'Briefly: health checks continue (drain)'], ['disabled', 'Longer: health checks stop too (disable)']]} />`,
+  fields: field => html`<${Select} label="For how long" options=${PAUSES} ...${field('state')} />`,
   action: 'Take out of service',
 };
 
-/** For an action that has to read something before it can ask. */
-const reading =
-  action =>
-  (...values) =>
-    action(...values).catch(error => notify(error.message));
-
+/**
+ * @param {string} application
+ * @param {Api.Endpoint} endpoint
+ */
 export function drain(application, endpoint) {
   change({
     ...outOfService,
     title: `Take ${endpoint.label} out of service?`,
-    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now. If no endpoint is left, clients get 503.`,
+    text: `Work in progress is allowed to finish: ${plural(endpoint['in-flight'], 'request')} now.
+      If no endpoint is left, clients get 503.`,
     step: ({ state }) => ({
       ...ofEndpoint(application, endpoint, { state }),
       comment: `${verb(state)} ${endpoint.label} for ${application}`,
@@ -35,15 +50,26 @@ export function drain(application, endpoint) {
   });
 }
 
+/**
+ * For an action that has to read something before it can ask.
+ *
+ * @template {unknown[]} Values
+ * @param {(...values: Values) => Promise<void>} action
+ * @returns {(...values: Values) => Promise<unknown>}
+ */
+function reading(action) {
+  return (...values) => action(...values).catch(notifyFailure);
+}
+
 /** Drains the endpoint that a problem blames. */
-export const drainAt = reading(async (application, address) => {
+export const drainAt = reading(async (/** @type {string} */ application, /** @type {string} */ address) => {
   const endpoint = (await read(applicationPath(application))).endpoints.find(one => one.address === address);
   if (!endpoint) throw new Error('This endpoint is gone.');
   drain(application, endpoint);
 });
 
 /** Puts an endpoint back, or its machine if that was taken out as a whole. */
-export const enable = reading(async (application, endpoint) => {
+export const enable = reading(async (/** @type {string} */ application, /** @type {Api.Endpoint} */ endpoint) => {
   const machine = (await read('machines')).machines.find(
     one => one.member === endpoint.member && one.service !== 'enabled',
   );
@@ -59,6 +85,10 @@ export const enable = reading(async (application, endpoint) => {
   });
 });
 
+/**
+ * @param {string} application
+ * @param {Api.Endpoint} endpoint
+ */
 export function weigh(application, endpoint) {
   change({
     title: `Weight of ${endpoint.label}`,
@@ -73,15 +103,20 @@ export function weigh(application, endpoint) {
   });
 }
 
-/** @param problems those of the cluster. An application that is in trouble may need this machine even if it has other endpoints */
+/**
+ * @param {Api.Machine} machine
+ * @param {Api.Problem[]} problems those of the cluster. An application that is in trouble may need this machine even if
+ *   it has other endpoints
+ */
 export function drainMachine(machine, problems) {
   const troubled = (machine.applications ?? []).filter(name =>
     problems.some(({ subject }) => subject.kind === 'application' && subject.name === name),
   );
+  const warning = troubled.length ? ` First check the problems of ${list(troubled)}.` : '';
   change({
     ...outOfService,
     title: `Take ${machine.name} out of service?`,
-    text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${troubled.length ? ` First check the problems of ${list(troubled)}.` : ''}`,
+    text: `Requests in flight are allowed to finish. An application that runs nowhere else answers 503.${warning}`,
     step: ({ state }) => ({
       document: `members/${machine.host}`,
       method: 'PUT',
@@ -91,6 +126,7 @@ export function drainMachine(machine, problems) {
   });
 }
 
+/** @param {Api.Machine} machine */
 export function enableMachine(machine) {
   change({
     title: `Put ${machine.name} back into service?`,
@@ -110,7 +146,7 @@ const POLICIES = [
   ['random', 'any (random)'],
 ];
 
-export const balance = reading(async application => {
+export const balance = reading(async (/** @type {string} */ application) => {
   const document = `applications/${application}`;
   const now = (await readDocument(document)).content?.balance;
   change({
@@ -127,6 +163,13 @@ export const balance = reading(async application => {
   });
 });
 
+const MAINTENANCE_ENDS = [
+  ['30', 'in 30 minutes'],
+  ['120', 'in 2 hours'],
+  ['never', 'when somebody ends it'],
+];
+
+/** @param {string} application */
 export function startMaintenance(application) {
   change({
     title: `Close ${application} for maintenance?`,
@@ -134,7 +177,7 @@ export function startMaintenance(application) {
     initial: { message: 'We will be back in a few minutes.', minutes: '30' },
     fields: field => html`
       <${Field} label="Message" required ...${field('message')} />
-      <${Select} label="Ends" options=${[['30', 'in 30 minutes'], ['120', 'in 2 hours'], ['never', 'when somebody ends it']]} ...${field('minutes')} />`,
+      <${Select} label="Ends" options=${MAINTENANCE_ENDS} ...${field('minutes')} />`,
     action: 'Start maintenance',
     step: ({ message, minutes }) => ({
       document: `applications/${application}`,
@@ -142,13 +185,14 @@ export function startMaintenance(application) {
       body: {
         maintenance: {
           message,
-          until: minutes === 'never' ? null : new Date(Date.now() + minutes * 60e3).toISOString(),
+          until: minutes === 'never' ? null : new Date(Date.now() + Number(minutes) * 60e3).toISOString(),
         },
       },
     }),
   });
 }
 
+/** @param {string} application */
 export function endMaintenance(application) {
   change({
     title: `End the maintenance of ${application}?`,
@@ -169,6 +213,11 @@ export const DECISIONS = {
   resume: ['Resume', 'The roll-out settings of the application apply again.'],
 };
 
+/**
+ * @param {string} application
+ * @param {string} version
+ * @param {Decision} decision
+ */
 export function decideVersion(application, version, decision) {
   const [action, text] = DECISIONS[decision];
   const comment = `${action} ${version || 'the one without a version'} of ${application}`;
@@ -185,20 +234,29 @@ export function decideVersion(application, version, decision) {
   });
 }
 
-/** Orders a certificate before its time, or tries a failed order again. The load balancer keeps to the limits of the authority. */
+/**
+ * Orders a certificate before its time, or tries a failed order again. The load balancer keeps to the limits of the
+ * authority.
+ *
+ * @param {Api.Certificate} certificate
+ */
 export function renew({ name, problem, 'not-after': end }) {
   ask({
     title: `${end ? 'Renew' : 'Order'} the certificate of ${name} now?`,
     text:
       problem || !end
         ? 'The load balancer also retries automatically.'
-        : 'The load balancer renews it automatically before it expires. The old certificate stays in use until the new one is issued.',
+        : `The load balancer renews it automatically before it expires.
+          The old certificate stays in use until the new one is issued.`,
     action: end ? 'Renew now' : 'Order now',
     act: async () => (await send('POST', `certificates/${encodeURIComponent(name)}/renew`)).message,
   });
 }
 
-/** @param text what follows from it */
+/**
+ * @param {Api.Machine | Api.Token} holder
+ * @param {string} text what follows from it
+ */
 export function revoke({ id, name }, text) {
   ask({
     title: `Revoke ${name || id}?`,
@@ -207,7 +265,8 @@ export function revoke({ id, name }, text) {
     danger: true,
     act: async () => {
       const answer = await send('POST', 'revocations', { name: id || name });
-      return `Revoked ${answer.revoked}${answer.rotated ? ' and changed the secret of the cluster' : ''}: ${answer.message}`;
+      const rotation = answer.rotated ? ' and changed the secret of the cluster' : '';
+      return `Revoked ${answer.revoked}${rotation}: ${answer.message}`;
     },
   });
 }

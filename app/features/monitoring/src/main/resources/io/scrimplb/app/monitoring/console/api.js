@@ -3,8 +3,19 @@ const API = '/api/v1/';
 const TOKEN = 'scrimp-token';
 const TIMEOUT = 20000; // ms
 
+/** @typedef {Record<string, string | string[] | number | boolean | null | undefined>} Query */
+
+/**
+ * A document of the shared configuration.
+ *
+ * @typedef {{ content?: Api.Keys, revision: string | null }} SharedDocument
+ */
+
 export class ApiError extends Error {
-  /** @param status 0 if there was no answer */
+  /**
+   * @param {number} status 0 if there was no answer
+   * @param {string} message
+   */
   constructor(status, message) {
     super(message);
     this.status = status;
@@ -14,7 +25,13 @@ export class ApiError extends Error {
 /** Tells the page that everything should be read again. */
 export const refresh = () => dispatchEvent(new Event('refresh'));
 
-/** Keeps a token. That of a session outlasts the tab, because it expires. A typed one may never expire, so it ends with the tab. */
+/**
+ * Keeps a token. That of a session outlasts the tab, because it expires. A typed one may never expire, so it ends with
+ * the tab.
+ *
+ * @param {string} token
+ * @param {boolean} isSession
+ */
 export function keepToken(token, isSession) {
   forgetToken();
   // fetch refuses a header with other characters.
@@ -26,14 +43,28 @@ export function forgetToken() {
   localStorage.removeItem(TOKEN);
 }
 
-/** A path with the parameters that have a value. */
+/**
+ * A path with the parameters that have a value. They do not change the type of the answer, so the path keeps its type.
+ *
+ * @template {string} Path
+ * @param {Path} path
+ * @param {Query} parameters
+ */
 export function withQuery(path, parameters) {
   const query = new URLSearchParams(
-    Object.entries(parameters).filter(([, value]) => value != null && value !== '' && value !== false),
+    Object.entries(parameters)
+      .filter(([, value]) => value != null && value !== '' && value !== false)
+      .map(([name, value]) => [name, String(value)]),
   );
-  return `${query}` ? `${path}?${query}` : path;
+  return /** @type {Path} */ (`${query}` ? `${path}?${query}` : path);
 }
 
+/**
+ * @param {string} method
+ * @param {string} path
+ * @param {object | string} [body]
+ * @param {string | null} [revision]
+ */
 async function request(method, path, body, revision) {
   const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
   const headers = { ...(token && { Authorization: `Bearer ${token}` }), ...(revision && { 'If-Match': revision }) };
@@ -60,27 +91,60 @@ async function request(method, path, body, revision) {
 /**
  * Sends a request and returns the answer. Throws an ApiError unless the status is 2xx.
  *
- * @param revision of a document; the request fails with 412 if it has another one by now
+ * @template {string} Method
+ * @template {string} Path
+ * @param {Method} method
+ * @param {Path} path
+ * @param {object | string} [body]
+ * @param {string | null} [revision] of a document; the request fails with 412 if it has another one by now
+ * @returns {Promise<Api.Answer<Method, Path>>}
  */
 export const send = async (method, path, body, revision) => (await request(method, path, body, revision)).content;
 
+/**
+ * @template {string} Path
+ * @param {Path} path
+ */
 export const read = path => send('GET', path);
 
-/** The same, with null for what does not exist. */
-export const find = path => read(path).catch(error => (error.status === 404 ? null : Promise.reject(error)));
+/**
+ * Returns a handler for a failed request, which turns one status into a result.
+ *
+ * @template T
+ * @param {number} status
+ * @param {T} result
+ * @returns {(error: ApiError) => T | Promise<never>}
+ */
+const ifStatus = (status, result) => error => (error.status === status ? result : Promise.reject(error));
 
+/**
+ * Reads a resource, and returns null if it does not exist.
+ *
+ * @template {string} Path
+ * @param {Path} path
+ */
+export const find = path => read(path).catch(ifStatus(404, null));
+
+/** @type {(name: string) => `applications/${string}`} */
 export const applicationPath = name => `applications/${encodeURIComponent(name)}`;
 
+/** @type {(name: string) => `local-applications/${string}`} */
 export const filePath = name => `local-applications/${encodeURIComponent(name)}`;
 
-/** The file of an application of this machine; null if it is defined in another way. */
-export const readFile = name =>
-  find(filePath(name)).catch(error => (error.status === 409 ? null : Promise.reject(error)));
+/**
+ * The file of an application of this machine; null if it is defined in another way.
+ *
+ * @param {string} name
+ */
+export const readFile = name => find(filePath(name)).catch(ifStatus(409, null));
 
+/** @param {string} name */
 export const documentPath = name => `config/${name.split('/').map(encodeURIComponent).join('/')}`;
 
-/** A document of the shared configuration with its revision. It has no content if it does not exist. */
-export const readDocument = name =>
-  request('GET', documentPath(name)).catch(error =>
-    error.status === 404 ? { revision: '"none"' } : Promise.reject(error),
-  );
+/**
+ * A document of the shared configuration with its revision. It has no content if it does not exist.
+ *
+ * @param {string} name
+ * @returns {Promise<SharedDocument>}
+ */
+export const readDocument = name => request('GET', documentPath(name)).catch(ifStatus(404, { revision: '"none"' }));

@@ -35,9 +35,24 @@ import {
   useResource,
 } from './ui.js';
 
+/** @import { Decision } from './actions.js' */
+/** @import { ApplicationProps, Unit } from './overview.js' */
+/** @import { Column, MarkState, RouteProps } from './ui.js' */
+
+/** @typedef {{ id: string, name: string, origin: string, texts: string[] }} SettingRow */
+
+const UNIT_HEADINGS = { request: 'Requests', connection: 'Connections', flow: 'Flows' };
+
+/** @param {Api.Endpoint} endpoint */
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
 
-/** The mark of an endpoint, and its state in words. */
+/**
+ * The mark of an endpoint, and its state in words.
+ *
+ * @param {Api.Endpoint} endpoint
+ * @param {Api.Application} application
+ * @returns {[MarkState, string]}
+ */
 function endpointState(endpoint, { protocol, problems = [] }) {
   const { state, why, 'in-flight': inFlight } = endpoint;
   const since = endpoint.since ? ` since ${moment(endpoint.since)}` : '';
@@ -47,25 +62,29 @@ function endpointState(endpoint, { protocol, problems = [] }) {
       `${capital(state)}${since}: ${inFlight ? `${inFlight} in flight` : 'nothing in flight, safe to stop'}`,
     ];
   const blamed = problems.find(problem => problem.endpoint === endpoint.address);
-  return (
-    {
-      // Nothing can ask a UDP port whether it works.
-      fit: blamed
-        ? [blamed.severity, 'In use, but has a problem']
-        : ['ok', protocol === 'udp' ? 'In use; no known problem' : 'Ready'],
-      sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
-      held: ['waiting', `Held${since}: its requests wait for a restart`],
-      waiting: ['paused', `Out of use${since}: another version serves`],
-      leaving: ['paused', 'Its machine is shutting down'],
-      unchecked: ['waiting', 'Has not passed a health check yet'],
-    }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`]
-  );
+  /** @type {Partial<Record<Api.Endpoint['state'], [MarkState, string]>>} */
+  const states = {
+    // Nothing can ask a UDP port whether it works.
+    fit: blamed
+      ? [blamed.severity, 'In use, but has a problem']
+      : ['ok', protocol === 'udp' ? 'In use; no known problem' : 'Ready'],
+    sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
+    held: ['waiting', `Held${since}: its requests wait for a restart`],
+    waiting: ['paused', `Out of use${since}: another version serves`],
+    leaving: ['paused', 'Its machine is shutting down'],
+    unchecked: ['waiting', 'Has not passed a health check yet'],
+  };
+  return states[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
 }
 
+/**
+ * @param {Api.Endpoint} endpoint
+ * @param {Unit} unit
+ */
 function load(endpoint, unit) {
   const {
     'requests-per-second': requests,
-    'errors-per-second': errors,
+    'errors-per-second': errors = 0,
     'p95-seconds': latency,
     'in-flight': inFlight,
   } = endpoint;
@@ -78,39 +97,57 @@ function load(endpoint, unit) {
   );
 }
 
+/** @param {ApplicationProps} props */
 function Endpoints({ application }) {
   const { name, endpoints } = application;
   const canChange = useCanChange();
   const several = endpoints.length > 1;
-  const rate = one => one['requests-per-second'] ?? 0;
+  /** @param {Api.Endpoint} endpoint */
+  const rate = endpoint => endpoint['requests-per-second'] ?? 0;
   const total = endpoints.reduce((sum, one) => sum + rate(one), 0);
-  const buttons = one => html`
-    ${several && html`<button type="button" aria-label="Weight of ${one.label}" onClick=${() => actions.weigh(name, one)}>Weight…</button>`}
-    <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.label}" onClick=${() => (isOut(one) ? actions.enable : actions.drain)(name, one)}>
-      ${isOut(one) ? 'Put back…' : 'Drain…'}
-    </button>`;
+  /** @param {Api.Endpoint} endpoint */
+  function buttons(endpoint) {
+    const [text, action] = isOut(endpoint) ? ['Put back', actions.enable] : ['Drain', actions.drain];
+    const weight = html`
+      <button type="button" aria-label="Weight of ${endpoint.label}" onClick=${() => actions.weigh(name, endpoint)}>
+        Weight…
+      </button>`;
+    return html`
+      ${several && weight}
+      <button type="button" aria-label="${text} ${endpoint.label}" onClick=${() => action(name, endpoint)}>
+        ${text}…
+      </button>`;
+  }
+  const balancing = html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`;
   return html`
-    <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
-      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="It is not running on any machine." columns=${[
-        [
-          'Endpoint',
-          one =>
-            named(
-              endpointState(one, application)[0],
-              one.label,
-              html`<small>${endpointState(one, application)[1]}</small>`,
-            ),
-        ],
-        ['Now', one => load(one, unitOf(application))],
-        endpoints.some(one => one.version) && ['Version', one => one.version],
-        several && total > 0 && ['Share', one => percent(rate(one) / total), 'number'],
-        several && ['Weight', one => one.weight, 'number'],
-        canChange && ['Actions', buttons, 'actions'],
-      ]} />
+    <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && balancing}>
+      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`}
+        none="It is not running on any machine." columns=${[
+          [
+            'Endpoint',
+            one =>
+              named(
+                endpointState(one, application)[0],
+                one.label,
+                html`<small>${endpointState(one, application)[1]}</small>`,
+              ),
+          ],
+          ['Now', one => load(one, unitOf(application))],
+          endpoints.some(one => one.version) && ['Version', one => one.version],
+          several && total > 0 && ['Share', one => percent(rate(one) / total), 'number'],
+          several && ['Weight', one => one.weight, 'number'],
+          canChange && ['Actions', buttons, 'actions'],
+        ]} />
     <//>`;
 }
 
-/** What can be decided about a version. */
+/**
+ * What can be decided about a version.
+ *
+ * @param {Api.Version} version
+ * @param {Api.Version[]} all
+ * @returns {Decision[]}
+ */
 function decisions(version, all) {
   if (version.state === 'rolled-back' || version.state === 'replaced') return ['promote', 'resume'];
   if (version.current)
@@ -120,14 +157,18 @@ function decisions(version, all) {
   return ['promote', version.held ? 'resume' : 'hold', 'roll-back'];
 }
 
+/** @param {ApplicationProps} props */
 function Versions({ application: { name, versions = [] } }) {
   const canChange = useCanChange();
+  /** @param {Api.Version} one */
   const text = one => one.version || '(no version)';
   if (versions.length < 2 && versions.every(one => one.state === 'serving')) return null;
+  /** @param {Api.Version} one */
   const buttons = one =>
     decisions(one, versions).map(
       decision => html`
-    <button type="button" aria-label="${actions.DECISIONS[decision][0]} ${text(one)}" onClick=${() => actions.decideVersion(name, one.version, decision)}>
+    <button type="button" aria-label="${actions.DECISIONS[decision][0]} ${text(one)}"
+      onClick=${() => actions.decideVersion(name, one.version, decision)}>
       ${actions.DECISIONS[decision][0]}…
     </button>`,
     );
@@ -141,6 +182,7 @@ function Versions({ application: { name, versions = [] } }) {
     <//>`;
 }
 
+/** @param {{ domain: string }} props */
 function Certificate({ domain }) {
   const { site } = useContext(Shared);
   const wildcard = domain.replace(/^[^.]+/, '*');
@@ -158,13 +200,21 @@ function Certificate({ domain }) {
     : found['not-after']
       ? `has a certificate valid until ${date(found['not-after'])}`
       : 'is waiting for its certificate';
-  return html`<p>${domain} <a href=${withQuery('#/certificates', { filter: found?.name })}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
+  const link = withQuery('#/certificates', { filter: found?.name });
+  return html`<p>${domain} <a href=${link}>${state}</a>. ${found?.problem && sentence(found.problem)}</p>`;
 }
 
-/** Turns effective values into rows. The values of one filter share a row, which is named after what the filter does. */
+/**
+ * Turns effective values into rows. The values of one filter share a row, which is named after what the filter does.
+ *
+ * @param {Api.EffectiveValue[]} values
+ * @param {Api.Endpoint[]} endpoints
+ */
 function settingRows(values, endpoints) {
+  /** @type {Map<string, SettingRow>} */
   const rows = new Map();
   for (const { key, value, origin } of values) {
+    if (value === null) continue;
     const [, filter, part, detail] = key.match(/^(filters(?:\[\d+])?)\.([\w-]+)\.?(.*)/) ?? [];
     const id = `${filter ?? key} ${origin}`;
     const row = rows.get(id) ?? { id, name: filter ? 'filter' : settingName(key, endpoints), origin, texts: [] };
@@ -181,20 +231,33 @@ function settingRows(values, endpoints) {
   return [...rows.values()];
 }
 
-/** The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel. */
+/**
+ * The key of an endpoint's setting contains its address, which is an internal one if it is reached through a tunnel.
+ *
+ * @param {string} key
+ * @param {Api.Endpoint[]} endpoints
+ */
 function settingName(key, endpoints) {
   const [, address, setting] = key.match(/^endpoints\.(.+)\.(state|weight)$/) ?? [];
   return address ? `${setting} of ${endpoints.find(endpoint => endpoint.address === address)?.label || address}` : key;
 }
 
-/** Replaces the name of a shared document, such as applications/blog, which only the API uses. */
+/**
+ * Replaces the name of a shared document, such as applications/blog, which only the API uses.
+ *
+ * @param {string} origin
+ */
 const inWords = origin =>
   origin
     .replace(/^document static-backends\/.*/, 'the console')
     .replace(/^(applications|static-backends|members)\/[^/]*$/, 'set in the console')
     .replace(/^defaults\/applications$/, 'set for all applications');
 
-/** Where the application is defined, the certificates of its first domains, and each setting with its origin. */
+/**
+ * Where the application is defined, the certificates of its first domains, and each setting with its origin.
+ *
+ * @param {ApplicationProps} props
+ */
 function Settings({ application }) {
   const { site } = useContext(Shared);
   const { name, domains = [] } = application;
@@ -202,15 +265,15 @@ function Settings({ application }) {
     useResource(withQuery('definitions', { application: name }), 15000, site.changed).data?.applications[0]?.[
       'defined-in'
     ] ?? [];
-  const values =
-    useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values.filter(
-      one => one.value !== null,
-    ) ?? [];
+  const values = useResource(`effective-config/${encodeURIComponent(name)}`, 15000, site.changed).data?.values ?? [];
+  /** @param {string} origin */
   const isDefinition = origin => places.length === 1 && [origin, `document ${origin}`].includes(places[0].place);
+  /** @type {Column<SettingRow>[]} */
   const columns = [
     ['Setting', row => lines(row.name, row.origin !== 'default' && !isDefinition(row.origin) && inWords(row.origin))],
     ['Value', row => row.texts.map(text => html`<div>${text}</div>`)],
   ];
+  /** @param {Api.EffectiveValue[]} shown */
   const table = shown => html`
     <${Table} rows=${settingRows(shown, application.endpoints)} rowKey=${row => row.id} columns=${columns}
       none="All settings have their defaults." />`;
@@ -230,9 +293,12 @@ function Settings({ application }) {
     <//>`;
 }
 
+/** @param {ApplicationProps} props */
 function Summary({ application }) {
   const { name, maintenance, problems = [], redirect, 'last-request': last } = application;
   const { mark, note } = stateOf(application);
+  const unit = unitOf(application);
+  const changeMaintenance = maintenance ? actions.endMaintenance : actions.startMaintenance;
   return html`
     <section class="card hero ${mark}" aria-label="State">
       <div class="named">
@@ -243,14 +309,17 @@ function Summary({ application }) {
           ${!problems.length && note && html`<p>${note}.</p>`}
           ${maintenance?.message && html`<p>Clients read: “${maintenance.message}”</p>`}
           ${redirect && html`<p>Redirects to ${redirect}</p>`}
-          <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last ${unitOf(application)} ${ago(last)}` : `No ${unitOf(application)} yet`}</span></div>
+          <div class="help">
+            <${Protection} application=${application} />
+            <span class="dim">${last ? `Last ${unit} ${ago(last)}` : `No ${unit} yet`}</span>
+          </div>
           ${
             useCanChange() &&
             html`
             <div class="buttons">
               <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
               <a class="button" href="${applicationLink(name)}/yaml">Edit YAML</a>
-              <button type="button" onClick=${() => (maintenance ? actions.endMaintenance : actions.startMaintenance)(name)}>
+              <button type="button" onClick=${() => changeMaintenance(name)}>
                 ${maintenance ? 'End maintenance…' : 'Maintenance…'}
               </button>
             </div>`
@@ -261,17 +330,16 @@ function Summary({ application }) {
     </section>`;
 }
 
-export function ApplicationPage({
-  route: {
-    parts: [, name],
-  },
-}) {
+/** @param {RouteProps} props */
+export function ApplicationPage({ route }) {
+  const [, name] = route.parts;
   const { site, span } = useContext(Shared);
   const resource = useResource(withQuery(applicationPath(name), { span }), pace(site));
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`
-      <${Page} title=${name} lead="There is no application with this name. It will appear here as soon as it is defined.">
+      <${Page} title=${name}
+        lead="There is no application with this name. It will appear here as soon as it is defined.">
         <${RecentEvents} application=${name} />
       <//>`;
   }
@@ -282,7 +350,7 @@ export function ApplicationPage({
   return html`
     <div class="columns state">
       <${Summary} application=${application} />
-      <${Totals} of=${total} unit=${{ request: 'Requests', connection: 'Connections', flow: 'Flows' }[unitOf(application)]}
+      <${Totals} of=${total} unit=${UNIT_HEADINGS[unitOf(application)]}
         more=${[total.availability != null && ['Uptime', availability(total.availability)]]} />
     </div>
     <${Versions} application=${application} />
@@ -294,7 +362,8 @@ export function ApplicationPage({
         ${
           listsRequests &&
           html`
-          <${Card} id="requests" title="Last requests" tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
+          <${Card} id="requests" title="Last requests"
+            tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
             <${RequestList} query=${{ application: name }} most=${8} brief />
           <//>`
         }

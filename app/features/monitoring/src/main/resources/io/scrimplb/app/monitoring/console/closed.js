@@ -3,6 +3,7 @@ import { send } from './api.js';
 import { ask } from './changes.js';
 import { Card, html, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
 
+/** @param {Api.ClosedRoute} route */
 function reopen({ url, protection, effect }) {
   ask({
     title: `Reopen ${url}?`,
@@ -21,6 +22,7 @@ export function ClosedRoutes() {
   const canChange = useCanChange();
   const routes = useResource('closed-routes', 15000, `${site.changed} ${site['problem-count']}`).data?.routes ?? [];
   if (!routes.length) return null;
+  /** @param {Api.ClosedRoute} route */
   const button = route => html`<button type="button" onClick=${() => reopen(route)}>Reopen…</button>`;
   return html`
     <${Card} id="closed-routes" title="Closed routes">
@@ -30,7 +32,7 @@ export function ClosedRoutes() {
         ['Route', route => route.url],
         ['Served for', route => route.application],
         ['Protected by', route => route.protection],
-        ...(canChange ? [['Action', button]] : []),
+        canChange && ['Action', button],
       ]} />
     <//>`;
 }

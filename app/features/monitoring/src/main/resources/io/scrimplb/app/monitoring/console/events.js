@@ -4,6 +4,18 @@ import { undo } from './changes.js';
 import { list, localTimes, moment } from './format.js';
 import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
+/** @import { Resource, RouteProps } from './ui.js' */
+
+/** @typedef {Api.Event & { at: number }} TimedEvent with its time in ms since 1970 */
+
+/**
+ * @template {Api.Event} [Event=Api.Event]
+ * @typedef {object} Line
+ * @property {Event} event the one that tells most
+ * @property {string[]} labels the objects to which the same happened
+ * @property {Event[]} effects the events that it explains
+ */
+
 const FEW = 8; // lines in a summary
 const READ = 30;
 const ALL = 200; // events for a summary, and for their own page
@@ -21,7 +33,12 @@ const EXPLAINED = new Set([
   'problem-ended',
 ]);
 
-/** The events of some seconds that an event explains. */
+/**
+ * The events of some seconds that an event explains.
+ *
+ * @param {TimedEvent} cause
+ * @param {TimedEvent[]} events
+ */
 function consequences(cause, events) {
   const near = events.filter(one => one !== cause && one.at - cause.at > -BEFORE && one.at - cause.at < TOGETHER);
   if (cause.kind === 'application-lost')
@@ -35,15 +52,18 @@ function consequences(cause, events) {
   return near.filter(one => EXPLAINED.has(one.kind) && one.application && touched.has(one.application));
 }
 
+/** @param {Api.Event} event */
 const about = event => `${event.kind} ${event.message}`;
 
 /**
- * Joins events that belong together, the newest first. Each line has the event that tells most, the objects to which the same happened,
- * and the events that it explains.
+ * Joins events that belong together, the newest first.
+ *
+ * @param {Api.Event[]} all
  */
 export function story(all) {
   const events = all.map(event => ({ ...event, at: Date.parse(event.time) }));
   const explained = new Set();
+  /** @type {Line<TimedEvent>[]} */
   const lines = [];
   const effects = new Map(
     events.map(event => [event, consequences(event, events).filter(one => !explained.has(one) && explained.add(one))]),
@@ -54,15 +74,20 @@ export function story(all) {
       event.kind === 'configuration-changed'
         ? null
         : lines.find(line => line.event.at - event.at < TOGETHER && about(line.event) === about(event));
-    if (!same) lines.push({ event, labels: [event.label], effects: effects.get(event) });
+    if (!same) lines.push({ event, labels: [event.label], effects: effects.get(event) ?? [] });
     else if (!same.labels.includes(event.label)) same.labels.push(event.label);
   }
   return lines;
 }
 
+/** @type {Record<string, string>} */
 const ENDS = { 'requests-recovered': 'requests-failing', 'application-recovered': 'application-lost' };
 
-/** The newest lines, and those of the last hours that tell since when something is still wrong. */
+/**
+ * The newest lines, and those of the last hours that tell since when something is still wrong.
+ *
+ * @param {Api.Event[]} events
+ */
 export function summary(events) {
   const lines = story(events);
   const ended = new Set();
@@ -83,7 +108,12 @@ export function summary(events) {
   return [...lines.slice(0, FEW - kept.length), ...kept];
 }
 
-/** The kinds of events whose message continues its subject without a colon, with the wording for several subjects if that differs. */
+/**
+ * The kinds of events whose message continues its subject without a colon, with the wording for several subjects if
+ * that differs.
+ *
+ * @type {Record<string, string>}
+ */
 const PREDICATES = {
   'application-appeared': 'have appeared',
   'application-gone': 'are gone',
@@ -98,7 +128,11 @@ const PREDICATES = {
   'configuration-changed': '',
 };
 
-/** A line in words: its subjects, and the rest. */
+/**
+ * A line in words: its subjects, and the rest.
+ *
+ * @param {Line} line
+ */
 export function sentence({ event, labels }) {
   const names = [...labels].sort();
   const named =
@@ -112,8 +146,10 @@ export function sentence({ event, labels }) {
   return { named: kind + named, rest: event.kind in PREDICATES ? ` ${rest}` : `: ${rest}` };
 }
 
+/** @type {(event: Api.Event) => Line} */
 const alone = event => ({ event, labels: [event.label], effects: [] });
 
+/** @param {{ lines: Line[], none: string }} props */
 function Lines({ lines, none }) {
   const canChange = useCanChange();
   if (!lines.length) return html`<p class="none">${none}</p>`;
@@ -122,47 +158,59 @@ function Lines({ lines, none }) {
       const { event } = line;
       const { named, rest } = sentence(line);
       const text = named + rest;
+      const mark = event.severity !== 'info' && html`<${Mark} state=${event.severity} />`;
+      const undoButton = html`
+        <button type="button" class="link" aria-label="Undo: ${text}"
+          onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`;
       return html`
-      <li key=${`${event.time} ${event.kind} ${event.object}`}>
-        <time class="dim" datetime=${event.time}>${moment(event.time)}</time>
-        <p>${event.severity !== 'info' && html`<${Mark} state=${event.severity} />`}<strong>${named}</strong>${rest}</p>
-        ${
-          canChange &&
-          event.undo &&
-          html`
-          <button type="button" class="link" aria-label="Undo: ${text}" onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`
-        }
-      </li>`;
+        <li key=${`${event.time} ${event.kind} ${event.object}`}>
+          <time class="dim" datetime=${event.time}>${moment(event.time)}</time>
+          <p>${mark}<strong>${named}</strong>${rest}</p>
+          ${canChange && event.undo && undoButton}
+        </li>`;
     })}</ul>`;
 }
 
-/** The events, the newest first. They are read again when the overview tells of a new one. */
+/**
+ * The events, the newest first. They are read again when the overview tells of a new one.
+ *
+ * @param {number} limit
+ * @param {string} [application]
+ * @returns {[Api.Event[] | undefined, Resource<unknown>]}
+ */
 function useEvents(limit, application) {
   const path = withQuery('events', { limit, object: application && `application ${application}` });
   const resource = useResource(path, 120000, useContext(Shared).site.changed);
   return [resource.data && [...resource.data.events].reverse(), resource];
 }
 
-/** @param application its name; without it, the events of everything */
+/**
+ * @typedef {object} RecentEventsProps
+ * @property {string} [application] its name; without it, the events of everything
+ */
+
+/** @param {RecentEventsProps} props */
 export function RecentEvents({ application }) {
   const [events, resource] = useEvents(READ, application);
+  const tools = html`<a href=${withQuery('#/events', { filter: application })}>All events</a>`;
   return html`
-    <${Card} id="events" title="What changed" tools=${html`<a href=${withQuery('#/events', { filter: application })}>All events</a>`}>
+    <${Card} id="events" title="What changed" tools=${tools}>
       ${events ? html`<${Lines} lines=${summary(events)} none="Nothing yet." />` : html`<${Pending} of=${resource} />`}
     <//>`;
 }
 
-export function EventsPage({
-  route: {
-    query: { filter = '' },
-  },
-}) {
+/** @param {RouteProps} props */
+export function EventsPage({ route }) {
+  const { filter = '' } = route.query;
   const [events, resource] = useEvents(ALL);
+  /** @param {Api.Event} event */
   const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
+  const lines = events?.filter(fits).map(alone);
   return html`
-    <${Page} title="Events" lead="What happened and who changed what, newest first." tools=${html`<${Filter} label="Filter" value=${filter} />`}>
+    <${Page} title="Events" lead="What happened and who changed what, newest first."
+      tools=${html`<${Filter} label="Filter" value=${filter} />`}>
       <section class="card" id="events" aria-label="All events">
-        ${events ? html`<${Lines} lines=${events.filter(fits).map(alone)} none="No matching events." />` : html`<${Pending} of=${resource} />`}
+        ${lines ? html`<${Lines} lines=${lines} none="No matching events." />` : html`<${Pending} of=${resource} />`}
       </section>
     <//>`;
 }

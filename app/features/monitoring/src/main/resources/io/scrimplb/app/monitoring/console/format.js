@@ -1,10 +1,14 @@
 // Numbers, times and settings as text for people.
+
+/** @typedef {string | number} Time as the API writes it, or in ms since 1970 */
+
+/** @type {(options: Intl.DateTimeFormatOptions) => (time: Time) => string} */
 const formatter = options => {
   const format = new Intl.DateTimeFormat('en-GB', options);
   return time => format.format(new Date(time));
 };
-const MINUTES = { hour: '2-digit', minute: '2-digit' };
-const DAY = { day: 'numeric', month: 'short' };
+const MINUTES = /** @type {const} */ ({ hour: '2-digit', minute: '2-digit' });
+const DAY = /** @type {const} */ ({ day: 'numeric', month: 'short' });
 
 export const clock = formatter(MINUTES);
 export const exactClock = formatter({ ...MINUTES, second: '2-digit' });
@@ -12,17 +16,26 @@ export const day = formatter(DAY);
 export const date = formatter({ ...DAY, year: 'numeric' });
 const dayAndClock = formatter({ ...DAY, ...MINUTES });
 
-/** The time of today, or the day and the time. */
+/**
+ * The time of today, or the day and the time.
+ *
+ * @param {Time} time
+ */
 export const moment = time => (date(time) === date(Date.now()) ? clock(time) : dayAndClock(time));
 
-/** Replaces the times in a text of the API by those of the reader. */
+/**
+ * Replaces the times in a text of the API by those of the reader.
+ *
+ * @param {string} text
+ */
 export const localTimes = text =>
   text.replace(/\b\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?Z/g, time =>
-    Math.abs(new Date(time) - Date.now()) > 30 * 864e5 ? date(time) : moment(time),
+    Math.abs(Date.parse(time) - Date.now()) > 30 * 864e5 ? date(time) : moment(time),
   );
 
+/** @param {string} time */
 export function ago(time) {
-  const minutes = Math.floor((Date.now() - new Date(time)) / 60e3);
+  const minutes = Math.floor((Date.now() - Date.parse(time)) / 60e3);
   if (minutes < 1) return 'just now';
   if (minutes < 60) return `${minutes} min ago`;
   return minutes < 48 * 60 ? `${Math.floor(minutes / 60)} h ago` : `${Math.floor(minutes / 1440)} days ago`;
@@ -30,21 +43,37 @@ export function ago(time) {
 
 const whole = new Intl.NumberFormat('en');
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
+
+/** @param {number} value */
 const threeDigits = value => Number(value.toPrecision(3));
 
+/** @param {number} value */
 export const count = value => (value < 1e5 ? whole : compact).format(Math.round(value));
+
+/** @type {(number: number, one: string, many?: string) => string} */
 export const plural = (number, one, many = `${one}s`) => `${count(number)} ${Math.round(number) === 1 ? one : many}`;
+
+/** @param {number} share */
 export const percent = share => `${Math.round(100 * share)}\u00a0%`;
 
-/** Never rounded up, so that 100 % is true. */
+/**
+ * Never rounded up, so that 100 % is true.
+ *
+ * @param {number} share
+ */
 export const availability = share => `${Math.floor(1e4 * share) / 100}\u00a0%`;
 
+/** @param {number} seconds */
 export const duration = seconds =>
   seconds < 0.9995
     ? `${seconds < 0.01 ? Number((1e3 * seconds).toFixed(1)) : Math.round(1e3 * seconds)}\u00a0ms`
     : `${threeDigits(seconds)}\u00a0s`;
 
-/** In powers of 1,000, as providers bill them. */
+/**
+ * In powers of 1,000, as providers bill them.
+ *
+ * @param {number} number
+ */
 export function bytes(number) {
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
   const rounded = threeDigits(Math.round(number));
@@ -52,28 +81,52 @@ export function bytes(number) {
   return `${threeDigits(rounded / 1000 ** power)}\u00a0${units[power]}`;
 }
 
+/** @param {Api.Usage} figures */
 export const transfer = figures => (figures['bytes-in'] ?? 0) + (figures['bytes-out'] ?? 0);
 
+/** @param {string[]} names */
 export const list = names =>
   names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
+
+/** @param {string} text */
 export const capital = text => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** @param {string} text */
 export const words = text => text.split(/[\s,]+/).filter(Boolean);
 
-/** A line of the API as a sentence. A name at its start keeps its case. */
+/**
+ * A line of the API as a sentence. A name at its start keeps its case.
+ *
+ * @param {string} text
+ */
 export const sentence = text =>
   localTimes(text)
     .replace(/^(the|it|its|an?|no|this|all|there|they)\b(?![-.:])/, capital)
     .replace(/([^.?!])$/, '$1.');
 
-/** What a shell takes as one word. */
+/**
+ * What a shell takes as one word.
+ *
+ * @param {string} text
+ */
 export const quoted = text => (/^[\w.,:@=/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
 
+/** @param {unknown} value */
 const isScalar = value => typeof value !== 'object';
+
+/** @param {string} text */
 const isPlain = text =>
   /^[a-z/][\w./-]*$|^[1-9]\d*(ms|s|m|h)?$/i.test(text) && !/^(true|false|yes|no|on|off|null|y|n)$/i.test(text);
+
+/** @param {unknown} value */
 const scalar = value => (typeof value === 'string' && isPlain(value) ? value : JSON.stringify(value));
 
-/** An object as lines of YAML. Keys without a value are left out. */
+/**
+ * An object as lines of YAML. Keys without a value are left out.
+ *
+ * @param {object} object
+ * @returns {string[]}
+ */
 export function yaml(object) {
   return Object.entries(object)
     .filter(([, value]) => value != null)

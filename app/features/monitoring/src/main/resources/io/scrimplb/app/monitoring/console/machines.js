@@ -23,14 +23,30 @@ import {
   useState,
 } from './ui.js';
 
+/** @import { MarkState, RouteProps, SharedState } from './ui.js' */
+
+/** @typedef {Api.Machine & { backend?: string }} MergedMachine with the name of the backend beside a load balancer */
+
+/** @type {Partial<Record<Api.Machine['state'], MarkState>>} */
+const MARKS = { up: 'ok', away: 'error' };
+const ROLES = [
+  ['backend', 'run applications'],
+  ['lb', 'be an additional load balancer'],
+];
 const PATHS = { local: 'This machine', direct: 'Direct', tunnel: 'Tunnel' };
 
+/** @param {Api.Machine} machine */
 const isOut = ({ service }) => service === 'draining' || service === 'disabled';
 
-export const machineMark = machine =>
-  isOut(machine) ? 'paused' : ({ up: 'ok', away: 'error' }[machine.state] ?? 'warning');
+/** @param {Api.Machine} machine */
+export const machineMark = machine => (isOut(machine) ? 'paused' : (MARKS[machine.state] ?? 'warning'));
 
-/** The API lists processes. This merges a load balancer and the backend on its machine into one entry. */
+/**
+ * The API lists processes. This merges a load balancer and the backend on its machine into one entry.
+ *
+ * @param {Api.Machine[]} all
+ * @returns {MergedMachine[]}
+ */
 export function byMachine(all) {
   const merged = all.map(one =>
     one.role === 'backend' ? null : all.find(other => one.member && other['shown-with'] === one.member),
@@ -38,7 +54,8 @@ export function byMachine(all) {
   return all
     .map((one, index) => {
       const backend = merged[index];
-      const sum = key => (one[key] ?? 0) + (backend[key] ?? 0);
+      /** @param {'application-count' | 'in-flight'} key */
+      const sum = key => (one[key] ?? 0) + (backend?.[key] ?? 0);
       return backend
         ? {
             ...one,
@@ -52,22 +69,33 @@ export function byMachine(all) {
     .filter(one => !merged.includes(one));
 }
 
+/** @param {Api.Machine} machine */
 function stateText(machine) {
   if (machine.state === 'away') return machine['last-seen'] ? `away, last seen ${ago(machine['last-seen'])}` : 'away';
   if (isOut(machine)) return `out of service, ${machine['in-flight'] ? 'still busy' : 'safe to stop'}`;
   return machine.state === 'old-secret' ? 'has an old secret' : machine.state;
 }
 
-/** Why the user cannot invite a machine; nothing if they can. */
+/**
+ * Why the user cannot invite a machine; nothing if they can.
+ *
+ * @param {SharedState} shared
+ */
 export function whyNoInvitation({ session, site }) {
   if (!site.secured)
-    return 'This load balancer has no secret, so it cannot create invitations. Start the backend with --join and the address of this load balancer.';
+    return `This load balancer has no secret, so it cannot create invitations.
+      Start the backend with --join and the address of this load balancer.`;
   return session.owner
     ? null
-    : "You are not allowed to add machines. Log in with the link from 'scrimp console', or run 'scrimp invite' on the load balancer.";
+    : `You are not allowed to add machines.
+      Log in with the link from 'scrimp console', or run 'scrimp invite' on the load balancer.`;
 }
 
-/** The command with which a machine joins, with what it needs. */
+/**
+ * The command with which a machine joins, with what it needs.
+ *
+ * @param {Api.Invitation & { flags?: string, role?: string }} props
+ */
 export const Invitation = ({
   command,
   'docker-command': docker,
@@ -77,7 +105,8 @@ export const Invitation = ({
   role,
   warnings = [],
 }) => html`
-  <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar, write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
+  <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar,
+    write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
   ${warnings.map(warning => html`<p><strong>Warning:</strong> ${warning}</p>`)}
   <p><strong>2. Paste this command.</strong></p>
   <${Copyable} id="command" label="the command" text=${command + flags} />
@@ -88,20 +117,29 @@ export const Invitation = ({
   </p>
   <p class="dim">${
     role === 'lb'
-      ? 'The other machines must also be able to reach its cluster port (9999 by default). Configuration files are not shared, so first copy any settings of your own, such as filters.'
+      ? `The other machines must also be able to reach its cluster port (9999 by default).
+        Configuration files are not shared, so first copy any settings of your own, such as filters.`
       : 'It needs no open port itself.'
   }</p>`;
 
-/** Something that the page waits for. */
+/**
+ * Something that the page waits for.
+ *
+ * @param {{ done?: string, waiting: string }} props
+ */
 export const Progress = ({ done, waiting }) =>
   html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
 
+/** @param {{ machines: Api.Machine[] }} props */
 function AddMachine({ machines }) {
   const [values, field] = useFields({ name: '', role: 'backend' });
-  const [{ invitation, before, error }, setState] = useState({});
+  const [{ invitation, before = [], error }, setState] = useState(
+    /** @type {{ invitation?: Api.Invitation, before?: string[], error?: Error }} */ ({}),
+  );
   const refusal = whyNoInvitation(useContext(Shared));
   const present = machines.filter(one => one.state !== 'away');
   const joined = invitation && present.find(one => !before.includes(one.id ?? one.name));
+  /** @param {Event} event */
   function invite(event) {
     event.preventDefault();
     send('POST', 'invitations', { role: values.role, ...(values.name && { name: values.name }) }).then(
@@ -110,7 +148,8 @@ function AddMachine({ machines }) {
     );
   }
   return html`
-    <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
+    <${Card} id="add-machine" title="Add a machine"
+      tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
       ${
         refusal
           ? html`<p>${refusal}</p>`
@@ -122,7 +161,7 @@ function AddMachine({ machines }) {
         <form onSubmit=${invite}>
           <div class="row">
             <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
-            <${Select} label="It will" options=${[['backend', 'run applications'], ['lb', 'be an additional load balancer']]} ...${field('role')} />
+            <${Select} label="It will" options=${ROLES} ...${field('role')} />
           </div>
           <${Failure} error=${error} />
           <div class="buttons"><button class="main">Show the command</button></div>
@@ -131,11 +170,18 @@ function AddMachine({ machines }) {
     <//>`;
 }
 
+/**
+ * @param {string} name
+ * @param {number | undefined} share
+ */
 const meter = (name, share) =>
   share != null &&
   html`
-  <div class="meter ${share >= 0.9 ? 'warning' : ''}"><span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span></div>`;
+  <div class="meter ${share >= 0.9 ? 'warning' : ''}">
+    <span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span>
+  </div>`;
 
+/** @param {Api.Machine} machine */
 function applicationsOf({ applications = [], 'application-count': all = 0 }) {
   return html`
     <div class="tags">
@@ -145,65 +191,63 @@ function applicationsOf({ applications = [], 'application-count': all = 0 }) {
     </div>`;
 }
 
+/** @param {Api.Machine} machine */
+function revokeMachine(machine) {
+  const { applications = [], 'application-count': all = 0 } = machine;
+  const others = all > applications.length ? ' and others' : '';
+  const loss = all ? ` It stops serving ${applications.join(', ')}${others}.` : '';
+  revoke(machine, `It is removed from the cluster immediately, and needs a new invitation to rejoin.${loss}`);
+}
+
+/** @param {{ machine: Api.Machine }} props */
+function MachineButtons({ machine }) {
+  const { site } = useContext(Shared);
+  const { id, name, host, self, 'application-count': applications = 0 } = machine;
+  const [text, action] = isOut(machine) ? ['Put back', enableMachine] : ['Drain', drainMachine];
+  const service = html`
+    <button type="button" aria-label="${text} ${name}" onClick=${() => action(machine, site.problems)}>
+      ${text}…
+    </button>`;
+  const revocation = html`
+    <button type="button" aria-label="Revoke ${name}" onClick=${() => revokeMachine(machine)}>Revoke…</button>`;
+  return html`${host && (isOut(machine) || applications > 0) && service}${id && !self && revocation}`;
+}
+
+/** @param {Api.Machine} machine */
+function nameOf(machine) {
+  const role = machine.role === 'backend' ? 'Backend' : 'Load balancer';
+  return named(machineMark(machine), machine.name, html`<small>${role}, ${stateText(machine)}</small>`);
+}
+
+/** @param {Api.Machine} machine */
+const loadOf = ({ cpu, memory }) =>
+  (cpu ?? memory) != null && html`<div>${meter('CPU', cpu)}${meter('Memory', memory)}</div>`;
+
+/** @param {{ machines: Api.Machine[] }} props */
+const MachineTable = ({ machines }) => html`
+  <${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`}
+    none="There are no machines." columns=${[
+      ['Machine', nameOf],
+      ['Connection', one => one.state !== 'away' && lines(one.path && PATHS[one.path], one['ip-address'])],
+      ['Applications', applicationsOf],
+      ['Load', loadOf],
+      ['Version', one => one.version],
+      useCanChange() && ['Actions', one => html`<${MachineButtons} machine=${one} />`, 'actions'],
+    ]} />`;
+
+/** @param {RouteProps} props */
 export function MachinesPage({ route }) {
   const { site } = useContext(Shared);
   const canChange = useCanChange();
   const adding = canChange && route.parts[1] === 'add';
   const resource = useResource('machines', adding ? 2000 : 10000, site.changed);
   const machines = resource.data?.machines;
-  const buttons = one => html`
-    ${
-      one.host &&
-      (isOut(one) || one['application-count'] > 0) &&
-      html`
-      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
-        ${isOut(one) ? 'Put back…' : 'Drain…'}
-      </button>`
-    }
-    ${
-      one.id &&
-      !one.self &&
-      html`
-      <button type="button" aria-label="Revoke ${one.name}"
-        onClick=${() =>
-          revoke(
-            one,
-            `It is removed from the cluster immediately, and needs a new invitation to rejoin.${
-              one['application-count']
-                ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.`
-                : ''
-            }`,
-          )}>Revoke…</button>`
-    }`;
+  const tools = canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`;
   return html`
-    <${Page} title="Machines" tools=${canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`}>
+    <${Page} title="Machines" tools=${tools}>
       ${machines && adding && html`<${AddMachine} machines=${machines} />`}
       <section class="card" id="machines" aria-label="All machines">
-        ${
-          machines
-            ? html`<${Table} rows=${byMachine(machines)} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="There are no machines." columns=${[
-                [
-                  'Machine',
-                  one =>
-                    named(
-                      machineMark(one),
-                      one.name,
-                      html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`,
-                    ),
-                ],
-                ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one['ip-address'])],
-                ['Applications', applicationsOf],
-                [
-                  'Load',
-                  one =>
-                    (one.cpu ?? one.memory) != null &&
-                    html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`,
-                ],
-                ['Version', one => one.version],
-                canChange && ['Actions', buttons, 'actions'],
-              ]} />`
-            : html`<${Pending} of=${resource} />`
-        }
+        ${machines ? html`<${MachineTable} machines=${machines} />` : html`<${Pending} of=${resource} />`}
       </section>
     <//>`;
 }

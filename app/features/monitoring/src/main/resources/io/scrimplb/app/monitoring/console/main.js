@@ -32,6 +32,14 @@ import {
   useState,
 } from './ui.js';
 
+/** @import { ApiError } from './api.js' */
+/** @import { Route, RouteProps, Span } from './ui.js' */
+
+/** @typedef {[section: string | null, title: string, page: (props: RouteProps) => View]} Destination */
+/** @typedef {Api.Session & { error?: Error }} Identity who is logged in, or else how to log in and what has failed */
+/** @typedef {{ token?: string, user?: string, password?: string }} Credentials */
+
+/** @type {Destination[]} */
 const NAVIGATION = [
   ['', 'Overview', OverviewPage],
   ['machines', 'Machines', MachinesPage],
@@ -44,7 +52,12 @@ const NAVIGATION = [
 
 const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#/">Go to the overview</a></p><//>`;
 
-/** The entry of the navigation to which an address belongs, its title, and its page. */
+/**
+ * The entry of the navigation to which an address belongs, its title, and its page.
+ *
+ * @param {string[]} parts
+ * @returns {Destination}
+ */
 function pageOf([first = '', name, action]) {
   if (first === 'apps' && action === 'yaml') return ['', name, SourcePage];
   if (first === 'apps' && name) return ['', name, action === 'edit' ? EditorPage : ApplicationPage];
@@ -53,11 +66,19 @@ function pageOf([first = '', name, action]) {
   return NAVIGATION.find(([path]) => path === first) ?? [null, 'No such page', NotFound];
 }
 
-/** A choice of the reader that the browser remembers. */
+/**
+ * A choice of the reader that the browser remembers.
+ *
+ * @template {string} T
+ * @param {string} key
+ * @param {T[]} allowed
+ * @param {T} otherwise
+ * @returns {[T, (chosen: T) => void]}
+ */
 function usePreference(key, allowed, otherwise) {
   const [value, setValue] = useState(localStorage.getItem(key));
   return [
-    allowed.includes(value) ? value : otherwise,
+    allowed.find(one => one === value) ?? otherwise,
     chosen => {
       localStorage.setItem(key, chosen);
       setValue(chosen);
@@ -77,16 +98,40 @@ function ThemeButton() {
   return html`<button type="button" class="link" onClick=${() => choose(other)}>Use ${other} colours</button>`;
 }
 
+/** @param {{ section: string | null }} props */
+const Navigation = ({ section }) => html`
+  <nav aria-label="Pages">${NAVIGATION.map(
+    ([path, name]) => html`<a href="#/${path}" aria-current=${path === section ? 'page' : null}>${name}</a>`,
+  )}</nav>`;
+
+/** @param {{ since?: number, error: Error }} props */
+const Outdated = ({ since = Date.now(), error }) => html`
+  <p class="failure" role="alert">No updates since ${moment(since)}: ${error.message}. The page keeps trying.</p>`;
+
+/** @param {Api.Session} session */
+function describeSession({ name, role }) {
+  const who = name === 'console' ? '' : ` as ${name}`;
+  return `Logged in${who}. You can ${role === 'viewer' ? 'only look' : 'make changes'}.`;
+}
+
+/**
+ * @typedef {object} ConsoleProps
+ * @property {Api.Session} session
+ * @property {Route} route
+ * @property {() => void} onLogOut
+ */
+
+/** @param {ConsoleProps} props */
 function Console({ session, route, onLogOut }) {
-  const [span, setSpan] = usePreference('scrimp-span', Object.keys(SPANS), '24h');
+  const [span, setSpan] = usePreference('scrimp-span', /** @type {Span[]} */ (Object.keys(SPANS)), '24h');
   const [section, title, Shown] = pageOf(route.parts);
   const address = route.parts.join('/');
-  const main = useRef();
+  const main = useRef(/** @type {HTMLElement | null} */ (null));
   const rows =
     Shown === OverviewPage
       ? {
           filter: route.query.filter,
-          offset: PAGE_SIZE * Math.max(0, Math.floor(route.query.page) - 1 || 0),
+          offset: PAGE_SIZE * Math.max(0, Math.floor(Number(route.query.page)) - 1 || 0),
           limit: PAGE_SIZE,
         }
       : { limit: 1 };
@@ -99,13 +144,14 @@ function Console({ session, route, onLogOut }) {
     document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`;
   });
   useEffect(() => {
-    main.current.focus({ preventScroll: true });
+    main.current?.focus({ preventScroll: true });
     document.querySelector('nav [aria-current]')?.scrollIntoView({ inline: 'center' });
     scrollTo(0, 0);
   }, [address]);
   useEvent('keydown', event => {
     const filter = document.getElementById('filter');
-    if (event.key !== '/' || !filter || event.target.closest('input, select, dialog')) return;
+    const isTyping = event.target instanceof Element && event.target.closest('input, select, dialog');
+    if (event.key !== '/' || !filter || isTyping) return;
     event.preventDefault();
     filter.focus();
   });
@@ -113,38 +159,44 @@ function Console({ session, route, onLogOut }) {
   return html`
     <header>
       <${Brand} />
-      <nav aria-label="Pages">
-        ${NAVIGATION.map(([path, name]) => html`<a href="#/${path}" aria-current=${path === section ? 'page' : null}>${name}</a>`)}
-      </nav>
+      <${Navigation} section=${section} />
       ${state && html`<a id="state" href="#/problems"><${Mark} state=${state.mark} />${state.short}</a>`}
     </header>
     <main ref=${main} tabindex="-1" class=${site && lost ? 'stale' : ''}>
-      ${site && lost && html`<p class="failure" role="alert">No updates since ${moment(overview.since)}: ${lost.message}. The page keeps trying.</p>`}
+      ${site && lost && html`<${Outdated} since=${overview.since} error=${lost} />`}
       ${
         site
           ? html`
-        <${Shared.Provider} value=${{ session, site, lost, span, setSpan }}><${Shown} key=${address} route=${route} /><//>`
+        <${Shared.Provider} value=${{ session, site, lost, span, setSpan }}>
+          <${Shown} key=${address} route=${route} />
+        <//>`
           : html`<${Pending} of=${overview} />`
       }
     </main>
     <footer>
-      <span>${site && !lost && `Live from ${site.self}. `}Logged in${session.name === 'console' ? '' : ` as ${session.name}`}. You can ${session.role === 'viewer' ? 'only look' : 'make changes'}.</span>
+      <span>${site && !lost && `Live from ${site.self}. `}${describeSession(session)}</span>
       <${ThemeButton} />
       <button type="button" class="link" onClick=${onLogOut}>Log out</button>
     </footer>
     <${Notice} />`;
 }
 
-/** Makes a session, or keeps a token. Returns who the user is then. */
+/**
+ * Makes a session, or keeps a token. Returns who the user is then.
+ *
+ * @param {Credentials} credentials
+ */
 async function logIn({ token, ...credentials }) {
   forgetToken();
   keepToken(token ?? (await send('POST', 'session', credentials)).token, token == null);
+  /** @type {Identity} */
   const session = await read('session').catch(error => ({ error }));
   if (session.name) return session;
   forgetToken();
   throw session.error ?? new Error('The token is wrong, or has expired.');
 }
 
+/** @param {Identity & { onSession: (session: Identity) => void }} props */
 function LoginPage({
   ways = [],
   'login-url': loginUrl,
@@ -154,6 +206,7 @@ function LoginPage({
 }) {
   const [values, field] = useFields({ user: '', password: '', token: '' });
   const [error, setError] = useState(first);
+  /** @type {(credentials: Credentials) => (event: Event) => void} */
   const submit = credentials => event => {
     event.preventDefault();
     logIn(credentials).then(onSession, setError);
@@ -173,7 +226,8 @@ function LoginPage({
         html`
         <form onSubmit=${submit({ user: values.user, password: values.password })}>
           <${Field} label="User" autocomplete="username" required ...${field('user')} />
-          <${Field} label="Password" type="password" autocomplete="current-password" required ...${field('password')} />
+          <${Field} label="Password" type="password" autocomplete="current-password" required
+            ...${field('password')} />
           <button class=${loginUrl ? '' : 'main'}>Log in</button>
         </form>`
       }
@@ -181,7 +235,8 @@ function LoginPage({
       <details>
         <summary>Use a token</summary>
         <form onSubmit=${submit({ token: values.token })}>
-          <${Field} label="Token" type="password" required hint="The admin-token, or one from 'scrimp token create'." ...${field('token')} />
+          <${Field} label="Token" type="password" required
+            hint="The admin-token, or one from 'scrimp token create'." ...${field('token')} />
           <button>Use this token</button>
         </form>
       </details>
@@ -190,13 +245,15 @@ function LoginPage({
 
 function Root() {
   const [route, setRoute] = useState(currentRoute);
-  const [session, setSession] = useState(null);
+  const [session, setSession] = useState(/** @type {Identity | null} */ (null));
   const ticket = route.parts[0] === 'login' ? route.parts[1] : null;
 
+  /** @param {Error} [error] */
   async function identify(error) {
     try {
       setSession({ ...(await read('session')), error });
-    } catch (failure) {
+    } catch (thrown) {
+      const failure = /** @type {ApiError} */ (thrown);
       if (failure.status === 401) forgetToken();
       setSession(known => (known?.name ? known : { error: failure }));
       setTimeout(identify, 3000, error);
@@ -229,4 +286,4 @@ function Root() {
     : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${setSession} />`;
 }
 
-render(html`<${Root} />`, document.getElementById('console'));
+render(html`<${Root} />`, /** @type {HTMLElement} */ (document.getElementById('console')));

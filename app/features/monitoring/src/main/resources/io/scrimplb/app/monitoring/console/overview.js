@@ -1,5 +1,6 @@
 // The first page: whether all is well, what is wrong, and the applications.
 import { drainAt } from './actions.js';
+import { withQuery } from './api.js';
 import { TrafficCard, Trend } from './charts.js';
 import { ClosedRoutes } from './closed.js';
 import { RecentEvents } from './events.js';
@@ -27,6 +28,11 @@ import {
   useState,
 } from './ui.js';
 
+/** @import { Figure, MarkState, Route, RouteProps } from './ui.js' */
+
+/** @typedef {{ application: Api.Application }} ApplicationProps */
+/** @typedef {'request' | 'connection' | 'flow'} Unit */
+
 export const PAGE_SIZE = 25; // applications
 const SHOWN_PROBLEMS = 4;
 const ALL_PROBLEMS = 200;
@@ -40,11 +46,20 @@ const PROTECTION = {
   'rate-limit': 'Rate limit',
 };
 
-/** Returns the name of the application that a problem is about, if it is about one. */
+/**
+ * Returns the name of the application that a problem is about, if it is about one.
+ *
+ * @param {Api.Problem} problem
+ */
 export const applicationOf = ({ subject }) => (subject.kind === 'application' ? subject.name : undefined);
 
-/** The problems, with those first whose applications have failed the most requests. */
+/**
+ * The problems, with those first whose applications have failed the most requests.
+ *
+ * @param {Api.Overview} site
+ */
 function worstFirst({ problems, applications }) {
+  /** @param {Api.Problem} problem */
   const harm = problem =>
     problem.severity !== 'error'
       ? -1
@@ -52,7 +67,14 @@ function worstFirst({ problems, applications }) {
   return [...problems].sort((a, b) => harm(b) - harm(a));
 }
 
-/** The state of everything: its mark, a sentence, and a few words. The load balancer judges; the page only says so if it cannot know. */
+/**
+ * The state of everything: its mark, a sentence, and a few words. The load balancer judges; the page only says so if it
+ * cannot know.
+ *
+ * @param {Api.Overview} site
+ * @param {Error | undefined} lost
+ * @returns {{ mark: MarkState, text: string, short: string }}
+ */
 export function headline(site, lost) {
   if (lost) return { mark: 'waiting', text: 'The state is not known', short: 'No connection' };
   const [worst] = worstFirst(site);
@@ -73,9 +95,15 @@ export function headline(site, lost) {
   };
 }
 
+/** @param {Api.Application} application */
 const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one => one.state === 'sleeping');
 
-/** The mark of an application, and in words why it is not simply fine. */
+/**
+ * The mark of an application, and in words why it is not simply fine.
+ *
+ * @param {Api.Application} application
+ * @returns {{ mark: MarkState, note?: string }}
+ */
 export function stateOf(application) {
   const { problems: [worst] = [], maintenance, versions = [] } = application;
   const other = versions.find(one => one.state !== 'serving');
@@ -89,7 +117,11 @@ export function stateOf(application) {
   return { mark: 'ok', note: other && `${other.version} ${other.why}` };
 }
 
-/** Where the subject of a problem is shown: the address and the text of the link. */
+/**
+ * Where the subject of a problem is shown: the address and the text of the link.
+ *
+ * @param {Api.Problem} problem
+ */
 function placeOf(problem) {
   const application = applicationOf(problem);
   const { kind } = problem.subject;
@@ -99,8 +131,13 @@ function placeOf(problem) {
   return kind === 'shared configuration' ? ['#/events', 'Show changes'] : [];
 }
 
-/** The message of a problem, with its hint on a line of its own, and commands as code. */
+/**
+ * The message of a problem, with its hint on a line of its own, and commands as code.
+ *
+ * @param {{ of: Api.Problem }} props
+ */
 function Message({ of: { message, hint } }) {
+  /** @param {string} text */
   const withCode = text =>
     localTimes(text)
       .split(/'((?:sudo )?scrimp [^']+)'/)
@@ -108,17 +145,25 @@ function Message({ of: { message, hint } }) {
   return html`<p>${withCode(message)}</p>${hint && html`<p><strong>To fix it:</strong> ${withCode(hint)}</p>`}`;
 }
 
+/** @param {{ problem: Api.Problem }} props */
 function Help({ problem }) {
   const [link, text, application] = placeOf(problem);
-  const canDrain = useCanChange() && application && problem.endpoint;
+  const { endpoint } = problem;
+  const drainButton =
+    useCanChange() &&
+    application &&
+    endpoint &&
+    html`
+      <button type="button" class="main" onClick=${() => drainAt(application, endpoint)}>Drain this endpoint…</button>`;
   return html`
     <div class="help">
-      ${canDrain && html`<button type="button" class="main" onClick=${() => drainAt(application, problem.endpoint)}>Drain this endpoint…</button>`}
+      ${drainButton}
       ${link && location.hash !== link && html`<a href=${link}>${text}</a>`}
       <span class="dim">Since ${moment(problem.since)}</span>
     </div>`;
 }
 
+/** @param {{ problems: Api.Problem[] }} props */
 export const Problems = ({ problems }) => html`
   <ul class="problems">${problems.map(
     problem => html`
@@ -130,13 +175,16 @@ export const Problems = ({ problems }) => html`
 
 export function ProblemsPage() {
   const { site } = useContext(Shared);
-  const resource = useResource(`problems?limit=${ALL_PROBLEMS}`, 15000, `${site.changed} ${site['problem-count']}`);
-  const { problems, count: all } = resource.data ?? {};
+  const path = withQuery('problems', { limit: ALL_PROBLEMS });
+  const resource = useResource(path, 15000, `${site.changed} ${site['problem-count']}`);
+  const { problems, count: all = 0 } = resource.data ?? {};
+  const found = problems && (all ? html`<${Problems} problems=${problems} />` : named('ok', 'There is no problem'));
+  const more = html`<p class="dim">These are the first of ${count(all)}. <code>scrimp status</code> lists all.</p>`;
   return html`
     <${Page} title="Problems" lead="The same list as in scrimp status, scrimp doctor and your alerts.">
       <section class="card" id="problems">
-        ${!problems ? html`<${Pending} of=${resource} />` : all ? html`<${Problems} problems=${problems} />` : named('ok', 'There is no problem')}
-        ${all > ALL_PROBLEMS && html`<p class="dim">These are the first of ${count(all)}. <code>scrimp status</code> lists all.</p>`}
+        ${found ?? html`<${Pending} of=${resource} />`}
+        ${all > ALL_PROBLEMS && more}
       </section>
     <//>`;
 }
@@ -153,6 +201,13 @@ function Headline() {
     : site.unanswered.length
       ? 'Its traffic and its problems are missing here.'
       : `${plural(totals.machines, 'machine')}, no problems.`;
+  const all = site['problem-count'];
+  const expander = html`
+    <button type="button" class="link expand ${others.length ? '' : 'single'}" aria-expanded=${expanded}
+      onClick=${() => setExpanded(!expanded)}>
+      ${expanded ? 'Show less' : others.length ? `and ${count(all - 1)} more` : 'Details'}
+    </button>`;
+  const more = html`<a class="more" href="#/problems">All ${count(all)} problems</a>`;
   return html`
     <section class="card hero ${mark} ${worst ? (expanded ? 'expanded' : 'collapsed') : ''}" aria-label="State">
       <div class="named">
@@ -160,24 +215,29 @@ function Headline() {
         <div>
           <div class="headline">
             <div role="status"><h1 id="headline">${text}</h1></div>
-            ${
-              worst &&
-              html`
-              <button type="button" class="link expand ${others.length ? '' : 'single'}" aria-expanded=${expanded} onClick=${() => setExpanded(!expanded)}>
-                ${expanded ? 'Show less' : others.length ? `and ${count(site['problem-count'] - 1)} more` : 'Details'}
-              </button>`
-            }
+            ${worst && expander}
           </div>
           <div id="cause">${worst ? html`<${Message} of=${worst} />` : calm}</div>
           ${worst && html`<${Help} problem=${worst} />`}
         </div>
       </div>
       ${expanded && others.length > 0 && html`<${Problems} problems=${others} />`}
-      ${expanded && !lost && site['problem-count'] > SHOWN_PROBLEMS && html`<a class="more" href="#/problems">All ${count(site['problem-count'])} problems</a>`}
+      ${expanded && !lost && all > SHOWN_PROBLEMS && more}
     </section>`;
 }
 
-/** The sums of the time span, of everything or of one application. */
+/**
+ * @typedef {object} TotalsProps
+ * @property {Api.Usage} of
+ * @property {string} [unit]
+ * @property {Maybe<Figure>[]} [more]
+ */
+
+/**
+ * The sums of the time span, of everything or of one application.
+ *
+ * @param {TotalsProps} props
+ */
 export function Totals({ of: totals, unit = 'Requests', more = [] }) {
   const { span } = useContext(Shared);
   const { requests = 0, errors = 0 } = totals;
@@ -193,13 +253,19 @@ export function Totals({ of: totals, unit = 'Requests', more = [] }) {
     </section>`;
 }
 
-/** Where clients reach an application. A wildcard is no address that a browser could open, so it is no link. */
+/**
+ * Where clients reach an application. A wildcard is no address that a browser could open, so it is no link.
+ *
+ * @param {ApplicationProps & { most: number }} props
+ */
 export function Routes({ application: { urls = [], ports = [], domains, 'url-count': all = urls.length }, most }) {
   const shown = urls.slice(0, most);
-  const text = url => url.replace(/^https:\/\//, '').replace(/\/$/, '');
+  /** @param {string} url */
+  const link = url => html`
+    <a href=${url} target="_blank" rel="noopener noreferrer">${url.replace(/^https:\/\//, '').replace(/\/$/, '')}</a>`;
   return html`
     <div class="routes">
-      ${shown.map(url => /^https?:\/\//.test(url) && html`<a href=${url} target="_blank" rel="noopener noreferrer">${text(url)}</a>`)}
+      ${shown.map(url => /^https?:\/\//.test(url) && link(url))}
       ${!all && domains.slice(0, most).map(domain => html`<span>${domain === '*' ? 'Any domain' : domain}</span>`)}
       ${all > shown.length && html`<span class="dim">and ${count(all - shown.length)} more</span>`}
       ${ports.map(port => html`<span>Port ${port}</span>`)}
@@ -207,6 +273,7 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
     </div>`;
 }
 
+/** @param {ApplicationProps} props */
 export function Protection({ application: { protection = [], partly = [] } }) {
   const isPublic = protection.every(kind => kind === 'rate-limit' || kind === 'deny' || partly.includes(kind));
   return html`<div class="tags">${isPublic && html`<span class="dim">Public</span>`}${protection.map(
@@ -215,11 +282,19 @@ export function Protection({ application: { protection = [], partly = [] } }) {
   )}</div>`;
 }
 
-export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol);
-/** What the figures of an application count. */
+/** @param {Api.Application} application */
+export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol ?? '');
+
+/**
+ * What the figures of an application count.
+ *
+ * @param {Api.Application} application
+ * @returns {Unit}
+ */
 export const unitOf = application =>
   isHttp(application) ? 'request' : application.protocol === 'udp' ? 'flow' : 'connection';
 
+/** @param {Api.Application} application */
 function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
   if (redirect) return lines('Redirect', `to ${redirect.replace(/^https:\/\/|\{path}|\{query}/g, '')}`);
   if (!all) return html`<span class="dim">Nowhere</span>`;
@@ -233,14 +308,18 @@ function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-co
   );
 }
 
+/** @param {Api.Application} application */
 function traffic(application) {
   const { total = {}, trend = [] } = application;
   const unit = unitOf(application);
   if (!total.requests && !transfer(total)) return html`<span class="dim">No ${unit}s</span>`;
-  const below = html`${bytes(transfer(total))}${total.errors > 0 && html`, <span class="error">${count(total.errors)} failed</span>`}`;
-  return html`<div class="traffic"><${Trend} values=${trend} />${lines(plural(total.requests ?? 0, unit), below)}</div>`;
+  const { requests = 0, errors = 0 } = total;
+  const failed = errors > 0 && html`, <span class="error">${count(errors)} failed</span>`;
+  const sums = lines(plural(requests, unit), html`${bytes(transfer(total))}${failed}`);
+  return html`<div class="traffic"><${Trend} values=${trend} />${sums}</div>`;
 }
 
+/** @param {Api.Application} application */
 function name(application) {
   const { mark, note } = stateOf(application);
   return named(
@@ -251,13 +330,23 @@ function name(application) {
   );
 }
 
+/** @param {{ query: Route['query'] }} props */
 function Applications({ query }) {
   const { site, span } = useContext(Shared);
-  const page = Math.floor(query.page) || 1;
+  const page = Math.floor(Number(query.page)) || 1;
   const pages = Math.ceil(site.matched / PAGE_SIZE);
-  const turn = (text, to) =>
-    html`<button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>${text}</button>`;
-  const tools = html`<${Filter} label="Filter" value=${query.filter} />${useCanChange() && html`<a class="button main" href="#/add">Add application</a>`}`;
+  /** @type {(text: string, to: number) => View} */
+  const turn = (text, to) => html`
+    <button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>
+      ${text}
+    </button>`;
+  const pager = html`
+    <div class="buttons">
+      ${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}
+    </div>`;
+  const tools = html`
+    <${Filter} label="Filter" value=${query.filter} />
+    ${useCanChange() && html`<a class="button main" href="#/add">Add application</a>`}`;
   return html`
     <${Card} id="applications" title="Applications" tools=${tools}>
       <${Table} rows=${site.applications} rowKey=${one => one.name} none="No matching applications." columns=${[
@@ -271,11 +360,7 @@ function Applications({ query }) {
           'number',
         ],
       ]} />
-      ${
-        (pages > 1 || page > 1) &&
-        html`
-        <div class="buttons">${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}</div>`
-      }
+      ${(pages > 1 || page > 1) && pager}
     <//>`;
 }
 
@@ -287,20 +372,25 @@ function Welcome() {
     <section class="card welcome" id="empty">
       <img src="/console/icon.svg" alt="" width="64" height="64" />
       ${site.problems.length ? html`<h2>No application yet</h2>` : html`<h1>No application yet</h1>`}
-      <p>The load balancer on ${site.self} is ready. Give it a domain, and pick a container or enter the port of an application.</p>
+      <p>The load balancer on ${site.self} is ready. Give it a domain, and pick a container or enter the
+        port of an application.</p>
       ${useCanChange() && html`<a class="button main" href="#/add">Add your first application</a>`}
       <p class="dim">The equivalent command is <code>scrimp add blog=3000,blog.example.com</code></p>
     </section>`;
 }
 
+/** @param {RouteProps} props */
 export function OverviewPage({ route }) {
   const { totals } = useContext(Shared).site;
   const slowest = totals['p95-seconds'];
   if (!totals.applications) return html`<${Welcome} />`;
+  const responseTime =
+    slowest != null &&
+    html`<span title="95 % of requests in the last minute were at least this fast">${duration(slowest)}</span>`;
   return html`
     <div class="columns state overview">
       <${Headline} />
-      <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of requests in the last minute were at least this fast">${duration(slowest)}</span>`]]} />
+      <${Totals} of=${totals} more=${[slowest != null && ['Response time', responseTime]]} />
     </div>
     <${ClosedRoutes} />
     <${Applications} query=${route.query} />

@@ -21,43 +21,82 @@ import {
   useState,
 } from './ui.js';
 
+/** @import { RouteProps } from './ui.js' */
+
+/** @typedef {[name: string, text: View]} Pair */
+/** @typedef {{ application?: string, filter?: string, status?: string, unrouted?: boolean }} LogQuery */
+
+/** @type {[value: string, text: string][]} */
+const STATUSES = [
+  ['', 'All'],
+  ['2xx', '2xx'],
+  ['3xx', '3xx'],
+  ['4xx', '4xx'],
+  ['5xx', '5xx'],
+];
 const LIVE = 3000; // ms between two readings
 
+/** @param {Api.Request} request */
 const keyOf = request => `${request['load-balancer']} ${request.time} ${request.serial}`;
-const level = ({ status, error }) => (status >= 500 || !status ? 'error' : status >= 400 || error ? 'warning' : '');
-const pairs = entries =>
-  html`<dl class="pairs">${entries.filter(entry => entry?.[1]).map(([name, text]) => html`<dt>${name}</dt><dd>${text}</dd>`)}</dl>`;
 
-/** The steps of one request in an answer of /explain. */
+/** @param {Api.Request} request */
+const level = ({ status, error }) => (status >= 500 || !status ? 'error' : status >= 400 || error ? 'warning' : '');
+
+/** @param {Maybe<Pair>[]} entries */
+const pairs = entries => html`
+  <dl class="pairs">
+    ${entries.filter(Boolean).map(([name, text]) => text && html`<dt>${name}</dt><dd>${text}</dd>`)}
+  </dl>`;
+
+/** @type {(name: string, text: View) => Pair} */
+const pair = (name, text) => [name, text];
+
+/**
+ * The steps of one request in an answer of /explain.
+ *
+ * @param {Api.ExplainedRequest} request
+ * @returns {Maybe<Pair>[]}
+ */
 function steps({ url, listener, certificate, filters, route, application, result }) {
   const endpoints = application?.endpoints ?? [];
-  const name = one => one.label ?? one.target;
+  const end = certificate?.valid && certificate['not-after'];
   return [
     ['Request', url],
     listener && ['Listener', `Port ${listener.name}, ${listener.protocol}`],
     certificate && [
       'Certificate',
-      `${certificate.name}, ${certificate.valid ? `valid until ${date(certificate['not-after'])}` : 'not valid for this request'}`,
+      `${certificate.name}, ${end ? `valid until ${date(end)}` : 'not valid for this request'}`,
     ],
     route && ['Route', `${route.host}${route.path} \u2192 ${route.application}`],
-    ...filters.map(filter => ['Filter', `${filter.name}: ${filter.effect}`]),
+    ...filters.map(filter => pair('Filter', `${filter.name}: ${filter.effect}`)),
     [
       'Endpoint',
       endpoints
         .filter(one => one.candidate)
-        .map(one => `${name(one)} (${percent(one.share ?? 0)})`)
+        .map(one => `${one.target} (${percent(one.share ?? 0)})`)
         .join(', '),
     ],
     ...endpoints
       .filter(one => !one.candidate)
-      .map(one => ['Left out', `${name(one)} ${one.objections.map(({ reason }) => reason).join(', ')}`]),
+      .map(one => pair('Left out', `${one.target} ${one.objections?.map(({ reason }) => reason).join(', ')}`)),
     ['Result', `${capital(result.kind)}: ${result.message}`],
   ];
 }
 
-/** What the load balancer would do with a request now. */
+/**
+ * @typedef {object} ExplanationProps
+ * @property {string} url
+ * @property {string} [method]
+ * @property {string} [client]
+ */
+
+/**
+ * What the load balancer would do with a request now.
+ *
+ * @param {ExplanationProps} props
+ */
 function Explanation({ url, method, client }) {
-  const [{ answer, error }, setState] = useState({});
+  const [{ answer, error }, setState] = useState(/** @type {{ answer?: Api.Explanation, error?: Error }} */ ({}));
   useEffect(() => {
     read(withQuery('explain', { url, method, client })).then(
       found => setState({ answer: found }),
@@ -67,10 +106,11 @@ function Explanation({ url, method, client }) {
   return html`
     <div id="explanation" aria-live="polite">
       <${Failure} error=${error} />
-      ${answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(text => ['Advice', text])])}
+      ${answer && pairs([...answer.requests.flatMap(steps), ...answer.advice.map(text => pair('Advice', text))])}
     </div>`;
 }
 
+/** @param {Api.Request} request */
 function explain(request) {
   const { status, error, label, application } = request;
   const outcome = error
@@ -97,46 +137,65 @@ function explain(request) {
   );
 }
 
+/** @param {{ close: () => void }} props */
 function ExplainForm({ close }) {
   const [{ url }, field] = useFields({ url: '' });
-  const [asked, setAsked] = useState(null);
+  const [asked, setAsked] = useState(/** @type {{ key: number, url: string } | null} */ (null));
+  /** @param {Event} event */
   function submit(event) {
     event.preventDefault();
     setAsked({ key: Date.now(), url: url.includes('://') ? url : `https://${url}` });
   }
   return html`
     <form onSubmit=${submit}>
-      <${Field} label="Address" placeholder="https://blog.example.com/posts" hint="No request is sent." required ...${field('url')} />
+      <${Field} label="Address" placeholder="https://blog.example.com/posts" hint="No request is sent."
+        required ...${field('url')} />
       ${asked && html`<${Explanation} ...${asked} />`}
-      <div class="buttons"><button class="main">Explain</button><button type="button" onClick=${close}>Close</button></div>
+      <div class="buttons">
+        <button class="main">Explain</button>
+        <button type="button" onClick=${close}>Close</button>
+      </div>
     </form>`;
 }
 
 /**
- * The newest requests. The list stands still while the pointer or the focus is in it, so that a click hits what it aims at.
+ * @typedef {object} RequestListProps
+ * @property {LogQuery} query
+ * @property {number} most
+ * @property {boolean} [brief] for one application, in a narrow place
+ * @property {boolean} [paused]
+ */
+
+/**
+ * The newest requests. The list stands still while the pointer or the focus is in it, so that a click hits what it aims
+ * at.
  *
- * @param brief for one application, in a narrow place
+ * @param {RequestListProps} props
  */
 export function RequestList({ query, most, brief, paused }) {
   const path = useSettled(withQuery('log', { ...query, limit: most }));
   const resource = useResource(paused ? null : path, LIVE);
-  const node = useRef();
-  const shown = useRef({});
-  const [, redraw] = useState();
+  const node = useRef(/** @type {HTMLElement | null} */ (null));
+  const shown = useRef(/** @type {{ log?: Api.Request[] }} */ ({}));
+  const [, redraw] = useState({});
   const inUse = matchMedia('(hover: hover)').matches && node.current?.querySelector('tbody:hover, :focus-visible');
   if (!inUse || !shown.current.log?.length) shown.current = resource.data ?? {};
   const { log } = shown.current;
   if (!log) return html`<${Pending} of=${resource} />`;
-  const target = ({ url }) => url.replace(brief ? /^\w+:\/\/[^/]*/ : /^\w+:\/\//, '');
+  /** @param {Api.Request} request */
+  const link = request => html`
+    <button type="button" class="link" onClick=${() => explain(request)}>
+      ${request.method} ${request.url.replace(brief ? /^\w+:\/\/[^/]*/ : /^\w+:\/\//, '')}
+    </button>`;
   const omitted = log.reduce((sum, one) => sum + (one.omitted ?? 0), 0);
+  const sampleNote = html`
+    <p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log contains
+      all requests.</p>`;
+  const none = query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.';
   return html`
     <div ref=${node} onMouseLeave=${() => redraw({})}>
-      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${query.filter || query.status || query.unrouted ? 'No matching recent requests.' : 'No requests yet.'} columns=${[
-        [
-          'Request',
-          one =>
-            html`<button type="button" class="link" onClick=${() => explain(one)}>${one.method} ${target(one)}</button>`,
-        ],
+      <${Table} kind="log" rows=${log} rowKey=${keyOf} none=${none} columns=${[
+        ['Request', link],
         [
           'Status',
           one => html`<span class=${level(one)}>${one.status || 'none'}${one.error && ` ${one.error}`}</span>`,
@@ -146,31 +205,32 @@ export function RequestList({ query, most, brief, paused }) {
         ['Took', one => duration(one['duration-seconds']), 'number'],
         ['Time', one => (date(one.time) === date(Date.now()) ? exactClock(one.time) : day(one.time)), 'number'],
       ]} />
-      ${omitted > 0 && !brief && html`<p class="dim">This is a sample: ${count(omitted)} requests between these were left out. The access log contains all requests.</p>`}
+      ${omitted > 0 && !brief && sampleNote}
     </div>`;
 }
 
-export function RequestsPage({
-  route: {
-    query: { application, filter, status = '' },
-  },
-}) {
+function askForAddress() {
+  openDialog('Where would this request go?', close => html`<${ExplainForm} close=${close} />`);
+}
+
+/** @param {RouteProps} props */
+export function RequestsPage({ route }) {
+  const { application, filter, status = '' } = route.query;
   const [paused, setPaused] = useState(false);
-  const tools = html`
-    <button type="button" onClick=${() => openDialog('Where would this request go?', close => html`<${ExplainForm} close=${close} />`)}>
-      Explain an address…
-    </button>`;
+  const query = status === 'unrouted' ? { filter, unrouted: true } : { application, filter, status };
+  const tools = html`<button type="button" onClick=${askForAddress}>Explain an address…</button>`;
   return html`
-    <${Page} title=${application ? `Requests of ${application}` : 'Requests'} lead="Live requests, newest first. Click a request to see where it went, and why." tools=${tools}>
+    <${Page} title=${application ? `Requests of ${application}` : 'Requests'} tools=${tools}
+      lead="Live requests, newest first. Click a request to see where it went, and why.">
       <section class="card" id="requests" aria-label="Last requests">
         <div class="tools">
           <${Filter} label="Domain, path or client" value=${filter} />
           <${Switch} name="Status" value=${status} onChange=${chosen => setQuery({ status: chosen })}
-            options=${[['', 'All'], ...['2xx', '3xx', '4xx', '5xx'].map(one => [one, one]), !application && ['unrouted', 'Unrouted']].filter(Boolean)} />
+            options=${application ? STATUSES : [...STATUSES, ['unrouted', 'Unrouted']]} />
           ${application && html`<a href="#/requests">All applications</a>`}
           <button type="button" onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>
         </div>
-        <${RequestList} query=${status === 'unrouted' ? { filter, unrouted: true } : { application, filter, status }} most=${40} paused=${paused} />
+        <${RequestList} query=${query} most=${40} paused=${paused} />
       </section>
     <//>`;
 }

@@ -1,10 +1,22 @@
-// Converts between the fields of the editor and the configuration of an application. What the editor has no field for stays as it is.
+// Converts between the fields of the editor and the configuration of an application. What the editor has no field for
+// stays as it is.
 import { words } from './format.js';
 import { html } from './ui.js';
 
-/** The fields of a new application. place is container, local, new, machine, address or redirect; or elsewhere, if a label or another machine defines it. */
+/**
+ * Where an application runs. It is elsewhere if a label or another machine defines it.
+ *
+ * @typedef {'container' | 'local' | 'new' | 'machine' | 'address' | 'redirect' | 'elsewhere'} Place
+ */
+
+/** @typedef {{ name: string, password: string, hash?: string }} User */
+/** @typedef {{ name: string, value: string }} Header */
+/** @typedef {typeof BLANK} Values the fields of the editor */
+/** @typedef {(password: string) => string | undefined} HashOf */
+
+/** The fields of a new application. */
 export const BLANK = {
-  place: 'local',
+  place: /** @type {Place} */ ('local'),
   name: '',
   domains: '',
   path: '',
@@ -13,13 +25,13 @@ export const BLANK = {
   listenPort: '',
   location: '',
   container: '',
-  login: 'none',
-  users: [{ name: '', password: '' }],
+  login: /** @type {'none' | 'password' | 'service'} */ ('none'),
+  users: /** @type {User[]} */ ([{ name: '', password: '' }]),
   service: '',
   emails: '',
   groups: '',
   allow: '',
-  headers: [],
+  headers: /** @type {Header[]} */ ([]),
   check: false,
   checkPath: '',
   checkInterval: '',
@@ -27,35 +39,62 @@ export const BLANK = {
   email: '',
 };
 
+/** @param {{ place: Place }} values */
 export const isFile = ({ place }) => place === 'local' || place === 'container';
 
+/** @param {Values} values */
 export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
+
+/** @param {Values} values */
 export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);
+
+/** @param {Values} values */
 export const takesWholePort = ({ place, protocol }) => place !== 'redirect' && ['tcp', 'udp'].includes(protocol);
+
+/** @param {Values} values */
 export const hasChecks = ({ place, protocol }) => place !== 'redirect' && protocol !== 'udp';
 
+/** @param {string} email */
 export const acmeStep = email => ({ document: 'defaults/acme', body: { email, 'agree-to-terms': true } });
-export const Terms = () =>
-  html`By entering it, you accept the terms of the certificate authority, which is Let's Encrypt unless you have configured another one.`;
 
-/** A list with one element may be written without brackets. */
+export const Terms = () => html`
+  By entering it, you accept the terms of the certificate authority, which is Let's Encrypt unless you have configured
+  another one.`;
+
+/**
+ * A list with one element may be written without brackets.
+ *
+ * @param {string | string[] | undefined} value
+ */
 const listOf = value => (value == null ? [] : [value].flat());
+
+/** @param {string[]} values */
 const orNothing = values => (values.length ? values : undefined);
 
-/** Splits 'name: value' at its first colon. */
+/**
+ * Splits 'name: value' at its first colon.
+ *
+ * @param {string} text
+ */
 const pairOf = text => text.split(/:\s*(.*)/, 2);
 
-/** The fields for the everyday settings and the health check. */
+/**
+ * The fields for the everyday settings and the health check.
+ *
+ * @param {Api.Keys} [keys]
+ * @returns {Partial<Values>}
+ */
 export function settingFields({ password, login, allow, header, health } = {}) {
   const users = listOf(password)
     .map(pairOf)
     .map(([name, hash]) => ({ name, hash, password: '' }));
+  const service = typeof login === 'string' ? { name: login } : login;
   return {
     login: users.length ? 'password' : login ? 'service' : 'none',
     users: users.length ? users : BLANK.users,
-    service: login?.name ?? login ?? '',
-    emails: listOf(login?.emails).join(', '),
-    groups: listOf(login?.groups).join(', '),
+    service: service?.name ?? '',
+    emails: listOf(service?.emails).join(', '),
+    groups: listOf(service?.groups).join(', '),
     allow: listOf(allow).join(', '),
     headers: listOf(header)
       .map(pairOf)
@@ -66,6 +105,7 @@ export function settingFields({ password, login, allow, header, health } = {}) {
   };
 }
 
+/** @param {Api.Keys} keys */
 function routeFields(keys) {
   return {
     domains: listOf(keys.domains ?? keys.domain).join(', '),
@@ -76,10 +116,15 @@ function routeFields(keys) {
   };
 }
 
-/** The fields for a document in static-backends. */
+/**
+ * The fields for a document in static-backends.
+ *
+ * @param {Api.Keys} content
+ * @returns {Partial<Values>}
+ */
 export function documentFields(content) {
   const port = content.port ?? content['application-port'];
-  const addresses = content.addresses ?? content.address ?? (port && `127.0.0.1:${port}`);
+  const addresses = content.addresses ?? content.address ?? (port ? `127.0.0.1:${port}` : undefined);
   return {
     ...settingFields(content),
     ...routeFields(content),
@@ -88,10 +133,15 @@ export function documentFields(content) {
   };
 }
 
-/** The fields for where an application in a file runs, and where clients reach it. */
+/**
+ * The fields for where an application in a file runs, and where clients reach it.
+ *
+ * @param {Api.Keys} keys
+ * @returns {Partial<Values>}
+ */
 export function fileFields(keys) {
-  const target =
-    keys.port ?? keys['application-port'] ?? keys.files?.dir ?? keys.files ?? listOf(keys.address).join(', ');
+  const directory = typeof keys.files === 'string' ? keys.files : keys.files?.dir;
+  const target = String(keys.port ?? keys['application-port'] ?? directory ?? listOf(keys.address).join(', '));
   return {
     ...routeFields(keys),
     place: keys.container ? 'container' : 'local',
@@ -100,10 +150,14 @@ export function fileFields(keys) {
   };
 }
 
+/** @param {Values} values */
 const domainsOf = values => (takesWholePort(values) ? [] : words(values.domains));
+
+/** @param {Values} values */
 const pathsOf = values =>
   speaksHttp(values) ? words(values.path).map(path => (path.startsWith('/') ? path : `/${path}`)) : [];
 
+/** @param {Values} values */
 export function flagOf(values) {
   const { name, protocol, listenPort } = values;
   const domains = domainsOf(values);
@@ -117,6 +171,7 @@ export function flagOf(values) {
   ].join(',');
 }
 
+/** @param {Values} values */
 function loginOf({ service, emails, groups }) {
   const limits = { emails: orNothing(words(emails)), groups: orNothing(words(groups)) };
   return limits.emails || limits.groups ? { name: service, ...limits } : service;
@@ -125,8 +180,10 @@ function loginOf({ service, emails, groups }) {
 /**
  * The everyday settings and the health check that the fields describe.
  *
- * @param before the document so far
- * @param hashOf gives the hash of a password
+ * @param {Values} values
+ * @param {Api.Keys} before the document so far
+ * @param {HashOf} [hashOf] gives the hash of a password
+ * @returns {Api.Keys}
  */
 export function settingsOf(values, before, hashOf) {
   const http = speaksHttp(values);
@@ -134,7 +191,7 @@ export function settingsOf(values, before, hashOf) {
   // The form shows one kind of login, so a second one that was written as YAML stays.
   const hiddenLogin = users.length && before.password ? before.login : undefined;
   const httpSettings = {
-    password: orNothing(users.map(user => `${user.name}:${user.password ? hashOf(user.password) : user.hash}`)),
+    password: orNothing(users.map(user => `${user.name}:${user.password ? hashOf?.(user.password) : user.hash}`)),
     login: values.login === 'service' ? loginOf(values) : hiddenLogin,
     header: orNothing(values.headers.filter(row => row.name).map(row => `${row.name}: ${row.value}`)),
   };
@@ -150,18 +207,21 @@ export function settingsOf(values, before, hashOf) {
   };
 }
 
-const ACCESS_KEYS = ['password', 'login', 'allow'];
+const ACCESS_KEYS = /** @type {const} */ (['password', 'login', 'allow']);
 
 /**
  * The access keys for the document applications/NAME. A changed key replaces that of the application's definition.
  *
- * @param wanted the settings that the fields describe
- * @param access the keys as defined, and as in force
+ * @param {Api.Keys} wanted the settings that the fields describe
+ * @param {Api.Keys} before the document so far
+ * @param {Api.Access} access the keys as defined, and as in force
  */
 export function accessOverride(wanted, before, access) {
+  /** @type {(key: keyof Api.Keys, keys: Api.Keys) => boolean} */
   const isSame = (key, keys) =>
     JSON.stringify(wanted[key]) === JSON.stringify(settingsOf({ ...BLANK, ...settingFields(keys) }, keys)[key]);
   const replaced = new Set(access.replaced);
+  /** @type {Record<string, unknown>} */
   const keys = {};
   for (const key of ACCESS_KEYS) {
     const hasTwoLists = key === 'password' && before.password && access.defined.password && !replaced.has(key);
@@ -177,7 +237,12 @@ export function accessOverride(wanted, before, access) {
   return { ...keys, replace: orNothing([...replaced]) };
 }
 
-/** The keys that say where an application runs and where clients reach it, as a file has them. */
+/**
+ * The keys that say where an application runs and where clients reach it, as a file has them.
+ *
+ * @param {Values} values
+ * @returns {Api.Keys}
+ */
 export function routeOf(values) {
   if (values.place === 'elsewhere') return {};
   const { place, protocol, listenPort } = values;

@@ -17,6 +17,19 @@ import {
   useState,
 } from './ui.js';
 
+/** @import { SharedDocument } from './api.js' */
+/** @import { Step } from './changes.js' */
+/** @import { RouteProps } from './ui.js' */
+
+/**
+ * @typedef {object} Source
+ * @property {string} text
+ * @property {string} lead says where the changes go
+ * @property {(text: string) => Step} step makes the step that saves a text
+ */
+
+/** @typedef {{ line: number, message: string }} SourceError the line is NaN if it is not known */
+
 const EXAMPLES = [
   ['allow: [192.0.2.0/24]', 'Admits only these networks.'],
   ['header: ["X-Frame-Options: DENY"]', 'Sets a header in every response.'],
@@ -25,6 +38,12 @@ const EXAMPLES = [
   ['health: {path: /healthz}', 'Checks the application every 5 seconds.'],
 ];
 
+/**
+ * @param {string} document its name
+ * @param {SharedDocument} current
+ * @param {string} lead
+ * @returns {Source}
+ */
 function documentSource(document, { content = {}, revision }, lead) {
   return {
     lead,
@@ -35,7 +54,13 @@ function documentSource(document, { content = {}, revision }, lead) {
   };
 }
 
-/** Reads the text to edit. The result also has a description, and a function that makes the step to save a text. */
+/**
+ * Reads the text to edit.
+ *
+ * @param {string} name
+ * @param {Api.Session} session
+ * @returns {Promise<Source>}
+ */
 async function load(name, { owner }) {
   const whole = await readDocument(`static-backends/${name}`);
   if (whole.content)
@@ -46,6 +71,7 @@ async function load(name, { owner }) {
     );
   const file = owner && (await readFile(name));
   if (file) {
+    /** @param {string} text */
     const step = text => ({ method: 'PUT', path: filePath(name), body: { text, revision: file.revision } });
     return { text: file.text, lead: `Changes go to ${file['defined-in']}.`, step };
   }
@@ -57,7 +83,12 @@ async function load(name, { owner }) {
   );
 }
 
-/** Splits a refusal into errors. Those that begin with FILE:LINE:COLUMN get a line number. */
+/**
+ * Splits a refusal into errors. Those that begin with FILE:LINE:COLUMN get a line number.
+ *
+ * @param {Error} failure
+ * @returns {SourceError[]}
+ */
 function errorsOf(failure) {
   return failure.message.split('\n').map(text => {
     const [, line, message = text] = text.match(/^[^:]+:(\d+):\d+:? (.*)/) ?? [];
@@ -65,12 +96,13 @@ function errorsOf(failure) {
   });
 }
 
+/** @param {{ name: string, source: Source }} props */
 function Editor({ name, source }) {
   const [text, setText] = useState(source.text);
-  const [checked, setChecked] = useState({ text, errors: [] });
+  const [checked, setChecked] = useState({ text, errors: /** @type {SourceError[]} */ ([]) });
   const [busy, setBusy] = useState(false);
   const settled = useSettled(text, 500);
-  const input = useRef();
+  const input = useRef(/** @type {HTMLTextAreaElement | null} */ (null));
   const lines = text.split('\n');
   const { errors } = checked;
 
@@ -84,6 +116,7 @@ function Editor({ name, source }) {
     };
   }, [settled]);
 
+  /** @param {Event} event */
   async function submit(event) {
     event.preventDefault();
     setBusy(true);
@@ -91,34 +124,39 @@ function Editor({ name, source }) {
       await save([source.step(text)], `Change ${name}`);
       location.hash = applicationLink(name);
     } catch (failure) {
-      setChecked({ text, errors: errorsOf(failure) });
+      setChecked({ text, errors: errorsOf(/** @type {Error} */ (failure)) });
       setBusy(false);
     }
   }
 
+  /** @param {number} line */
   function goTo(line) {
     const end = lines.slice(0, line).join('\n').length;
-    input.current.setSelectionRange(end, end);
-    input.current.focus();
+    input.current?.setSelectionRange(end, end);
+    input.current?.focus();
   }
 
+  /** @type {(line: string, index: number) => View} */
   const showLine = (line, index) =>
     html`<div class=${errors.some(error => error.line === index + 1) ? 'error' : ''}>${line || ' '}</div>`;
-  const showError = ({ line, message }) => html`
-    <p class="failure">
-      ${line > 0 && html`<button type="button" class="link" onClick=${() => goTo(line)}>Line ${line}</button>`} ${sentence(message)}
-    </p>`;
-  const [mark, verdict] = checked.text === text ? ['ok', 'No errors'] : ['waiting', 'Checking…'];
+  /** @param {SourceError} error */
+  function showError({ line, message }) {
+    const link = html`<button type="button" class="link" onClick=${() => goTo(line)}>Line ${line}</button>`;
+    return html`<p class="failure">${line > 0 && link} ${sentence(message)}</p>`;
+  }
+  const verdict =
+    checked.text === text ? html`<${Mark} state="ok" />No errors` : html`<${Mark} state="waiting" />Checking…`;
   return html`
     <div class="columns">
       <form class="card" onSubmit=${submit}>
         <div class="source">
           <div aria-hidden="true">${lines.map(showLine)}</div>
-          <textarea ref=${input} name="text" aria-label="YAML of ${name}" aria-describedby="verdict" aria-invalid=${errors.length > 0}
-            autocapitalize="off" autocomplete="off" spellcheck=${false} value=${text} onInput=${event => setText(event.target.value)} />
+          <textarea ref=${input} name="text" aria-label="YAML of ${name}" aria-describedby="verdict"
+            aria-invalid=${errors.length > 0} autocapitalize="off" autocomplete="off" spellcheck=${false}
+            value=${text} onInput=${event => setText(event.target.value)} />
         </div>
         <div id="verdict" role="status">
-          ${errors.length ? errors.map(showError) : html`<p class="named dim"><${Mark} state=${mark} />${verdict}</p>`}
+          ${errors.length ? errors.map(showError) : html`<p class="named dim">${verdict}</p>`}
         </div>
         <div class="buttons">
           <button class="main" disabled=${busy || text === source.text}>${busy ? 'Saving…' : 'Save'}</button>
@@ -128,22 +166,28 @@ function Editor({ name, source }) {
       <section class="card" aria-label="Examples">
         <h2>Examples</h2>
         ${EXAMPLES.map(([example, effect]) => html`<p><code>${example}</code><small>${effect}</small></p>`)}
-        <p class="dim">Set passwords in the form, which hashes them. Directories, sockets and units can be set only on the machine itself.</p>
+        <p class="dim">Set passwords in the form, which hashes them. Directories, sockets and units can be set
+          only on the machine itself.</p>
       </section>
     </div>`;
 }
 
+/** @param {RouteProps} props */
 export function SourcePage({ route }) {
   const [, name] = route.parts;
   const { session } = useContext(Shared);
   const canChange = useCanChange();
-  const [source, setSource] = useState({});
+  const [{ source, error }, setLoaded] = useState(/** @type {{ source?: Source, error?: Error }} */ ({}));
   useEffect(() => {
-    if (canChange) load(name, session).then(setSource, error => setSource({ error }));
+    if (!canChange) return;
+    load(name, session).then(
+      loaded => setLoaded({ source: loaded }),
+      failure => setLoaded({ error: failure }),
+    );
   }, []);
-  const content = source.step ? html`<${Editor} name=${name} source=${source} />` : html`<${Pending} of=${source} />`;
+  const content = source ? html`<${Editor} name=${name} source=${source} />` : html`<${Pending} of=${{ error }} />`;
   return html`
-    <${Page} title="Edit ${name} as YAML" lead=${source.lead}>
+    <${Page} title="Edit ${name} as YAML" lead=${source?.lead}>
       ${canChange ? content : html`<p>A viewer cannot change anything. Log in as an operator.</p>`}
     <//>`;
 }

@@ -1,21 +1,47 @@
-// The parts from which all pages are made. Preact treats every text as text, so nothing that another machine says becomes markup.
+// The parts from which all pages are made. Preact treats every text as text, so nothing that another machine says
+// becomes markup.
 import { read, withQuery } from './api.js';
 import { sentence } from './format.js';
+
+/** @import { ApiError, Query } from './api.js' */
+
+/**
+ * @typedef {object} SharedState
+ * @property {Api.Session} session
+ * @property {Api.Overview} site
+ * @property {ApiError} [lost] why the site is out of date
+ * @property {Span} span
+ * @property {(span: Span) => void} setSpan
+ */
+
+/** @typedef {keyof typeof SPANS} Span */
+/** @typedef {keyof typeof MARKS} MarkState */
+/** @typedef {{ parts: string[], query: Record<string, string | undefined> }} Route */
+/** @typedef {{ route: Route }} RouteProps */
 
 export const { render } = preact;
 export const { useContext, useEffect, useRef, useState } = preactHooks;
 export const html = htm.bind(preact.h);
 
 /** What every page knows: the session, the answer of /overview as site, and the time span. */
-export const Shared = preact.createContext();
+export const Shared = preact.createContext(/** @type {SharedState} */ ({}));
 export const useCanChange = () => useContext(Shared).session.role === 'operator';
 
-/** The ms between two readings of the overview: 3 s up to 200 applications, 15 s from 1,000 on, because each reading passes over all. */
+/**
+ * The ms between two readings of the overview: 3 s up to 200 applications, 15 s from 1,000 on, because each reading
+ * passes over all.
+ *
+ * @param {Api.Overview} site
+ */
 export const pace = site => Math.min(15000, Math.max(3000, 15 * site.totals.applications));
 
 export const SPANS = { '15m': '15 minutes', '1h': 'hour', '24h': '24 hours', '30d': '30 days' };
 
-/** The address after the '#': its parts, and the parameters. */
+/**
+ * The address after the '#': its parts, and the parameters.
+ *
+ * @returns {Route}
+ */
 export function currentRoute() {
   const [path, query] = location.hash.slice(1).split('?');
   let parts;
@@ -31,7 +57,11 @@ export function currentRoute() {
   };
 }
 
-/** Changes parameters of the address, without a new entry in the history of the browser. */
+/**
+ * Changes parameters of the address, without a new entry in the history of the browser.
+ *
+ * @param {Query} changes
+ */
 export function setQuery(changes) {
   history.replaceState(
     null,
@@ -41,8 +71,15 @@ export function setQuery(changes) {
   dispatchEvent(new Event('hashchange'));
 }
 
+/** @param {string} name */
 export const applicationLink = name => `#/apps/${encodeURIComponent(name)}`;
 
+/**
+ * @template {keyof WindowEventMap} Type
+ * @param {Type} type
+ * @param {(event: WindowEventMap[Type]) => void} listener
+ * @param {unknown[]} [dependencies]
+ */
 export function useEvent(type, listener, dependencies = []) {
   preactHooks.useLayoutEffect(() => {
     addEventListener(type, listener);
@@ -51,33 +88,51 @@ export function useEvent(type, listener, dependencies = []) {
 }
 
 /**
- * Reads a resource while the page is visible, and after each change. Returns {data, error, since}: the last data stay when a reading
- * fails or the path changes, and since is the time of the first failure.
+ * What has been read. The last data stay when a reading fails or the path changes.
  *
- * @param path null to read nothing
- * @param pause ms between two readings, or a function that gives them for an answer
- * @param version reads at once when it changes
+ * @template T
+ * @typedef {object} Resource
+ * @property {T} [data]
+ * @property {ApiError} [error]
+ * @property {number} [since] the time of the first failure
+ */
+
+/**
+ * Reads a resource while the page is visible, and after each change.
+ *
+ * @template {string} Path
+ * @param {Path | null} path null to read nothing
+ * @param {number | ((data: Api.Answer<'GET', Path>) => number)} pause ms between two readings, or a function that gives
+ *   them for an answer
+ * @param {string} [version] reads at once when it changes
  */
 export function useResource(path, pause, version) {
-  const [state, setState] = useState({});
+  const [state, setState] = useState(/** @type {Resource<Api.Answer<'GET', Path>>} */ ({}));
   useEffect(() => {
     if (!path) return undefined;
     let turn = 0;
     let failures = 0;
-    let timer;
-    async function poll() {
+    let timer = 0;
+    const poll = async () => {
       const mine = ++turn;
       clearTimeout(timer);
       if (document.hidden) return;
-      const { data, error } = await read(path).then(
-        answer => ({ data: answer }),
-        failure => ({ error: failure }),
-      );
-      if (mine !== turn) return;
-      setState(last => (error ? { data: last.data, error, since: last.since ?? Date.now() } : { data }));
-      // What was added a moment ago may not be listed yet.
-      timer = setTimeout(poll, error ? Math.min(3000, 500 * ++failures) : pause.call ? pause(data) : pause);
-    }
+      try {
+        const data = await read(path);
+        if (mine !== turn) return;
+        setState({ data });
+        timer = setTimeout(poll, typeof pause === 'function' ? pause(data) : pause);
+      } catch (error) {
+        if (mine !== turn) return;
+        setState(last => ({
+          data: last.data,
+          error: /** @type {ApiError} */ (error),
+          since: last.since ?? Date.now(),
+        }));
+        // What was added a moment ago may not be listed yet.
+        timer = setTimeout(poll, Math.min(3000, 500 * ++failures));
+      }
+    };
     poll();
     addEventListener('refresh', poll);
     document.addEventListener('visibilitychange', poll);
@@ -91,7 +146,13 @@ export function useResource(path, pause, version) {
   return state;
 }
 
-/** A value that follows another one when that has stopped changing, such as what somebody types. */
+/**
+ * A value that follows another one when that has stopped changing, such as what somebody types.
+ *
+ * @template T
+ * @param {T} value
+ * @param {number} [delay] in ms
+ */
 export function useSettled(value, delay = 300) {
   const [settled, setSettled] = useState(value);
   useEffect(() => {
@@ -119,17 +180,39 @@ const MARKS = {
   waiting: ['Waiting', CIRCLE, 'M10 5.5V10l3 2'],
 };
 
+/** @param {{ state: MarkState }} props */
 export function Mark({ state }) {
   const [name, shape, sign] = MARKS[state];
-  return html`<svg class="mark ${state}" viewBox="0 0 20 20" role="img" aria-label=${name}><path d=${shape} /><path d=${sign} /></svg>`;
+  return html`
+    <svg class="mark ${state}" viewBox="0 0 20 20" role="img" aria-label=${name}>
+      <path d=${shape} /><path d=${sign} />
+    </svg>`;
 }
 
+/**
+ * @typedef {object} CardProps
+ * @property {string} [id]
+ * @property {string} title
+ * @property {View} [tools]
+ * @property {View} children
+ */
+
+/** @param {CardProps} props */
 export const Card = ({ id, title, tools, children }) => html`
   <section class="card" id=${id} aria-label=${title}>
     <div class="title"><h2>${title}</h2>${tools && html`<div class="tools">${tools}</div>`}</div>
     ${children}
   </section>`;
 
+/**
+ * @typedef {object} PageProps
+ * @property {string} title
+ * @property {View} [lead]
+ * @property {View} [tools]
+ * @property {View} children
+ */
+
+/** @param {PageProps} props */
 export function Page({ title, lead, tools, children }) {
   return html`
     <div class="title top">
@@ -139,47 +222,91 @@ export function Page({ title, lead, tools, children }) {
     ${children}`;
 }
 
+/** @param {{ error?: Error | null }} props */
 export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${sentence(error.message)}</p>`;
 
-/** Stands in for a resource that has no data yet. */
+/**
+ * Stands in for a resource that has no data yet.
+ *
+ * @param {{ of: { error?: Error } }} props
+ */
 export const Pending = ({ of }) =>
   of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
 
 /**
+ * @template Row
+ * @typedef {[heading: string, cell: (row: Row) => View, style?: string]} Column
+ */
+
+/**
+ * @template Row
+ * @typedef {object} TableProps
+ * @property {string} [kind]
+ * @property {Maybe<Column<Row>>[]} columns
+ * @property {Row[]} rows
+ * @property {(row: Row) => string} rowKey
+ * @property {string} [none] is shown in place of a table without rows
+ */
+
+/**
  * A table. On a phone, each row becomes a block whose cells have their headings beside them.
  *
- * @param columns each is [heading, function from a row to its content, class]
- * @param none is shown in place of a table without rows
+ * @template Row
+ * @param {TableProps<Row>} props
  */
 export function Table({ kind = '', columns, rows, rowKey, none }) {
   if (!rows.length) return html`<p class="none">${none}</p>`;
   const shown = columns.filter(Boolean);
+  const headings = shown.map(([heading, , style]) => html`<th scope="col" class=${style}><span>${heading}</span></th>`);
+  /** @param {Row} row */
+  const cells = row =>
+    shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`);
   return html`
     <table class=${kind}>
-      <thead><tr>${shown.map(([heading, , style]) => html`<th scope="col" class=${style}><span>${heading}</span></th>`)}</tr></thead>
-      <tbody>${rows.map(
-        row => html`
-        <tr key=${rowKey(row)}>${shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`)}</tr>`,
-      )}
-      </tbody>
+      <thead><tr>${headings}</tr></thead>
+      <tbody>${rows.map(row => html`<tr key=${rowKey(row)}>${cells(row)}</tr>`)}</tbody>
     </table>`;
 }
 
-/** Two lines in a cell; the second is the less important one. */
+/**
+ * Two lines in a cell; the second is the less important one.
+ *
+ * @param {View} first
+ * @param {View} second
+ */
 export const lines = (first, second) => html`<div>${first}${second && html`<small>${second}</small>`}</div>`;
 
-/** The first cell of a row: its state and name, with more below. */
+/**
+ * The first cell of a row: its state and name, with more below.
+ *
+ * @param {MarkState} state
+ * @param {View} name
+ * @param {...View} more
+ */
 export const named = (state, name, ...more) =>
   html`<div class="named"><${Mark} state=${state} /><div><strong>${name}</strong>${more}</div></div>`;
 
-export const Figures = ({ of }) => html`
-  <dl class="figures">${of.filter(Boolean).map(([name, value, style]) => html`<div><dt>${name}</dt><dd class=${style}>${value}</dd></div>`)}</dl>`;
+/** @typedef {[name: string, value: View, style?: string]} Figure */
 
-/** Radio buttons that look like tabs. */
+/** @param {Figure} figure */
+const showFigure = ([name, value, style]) => html`<div><dt>${name}</dt><dd class=${style}>${value}</dd></div>`;
+
+/** @param {{ of: Maybe<Figure>[] }} props */
+export const Figures = ({ of }) => html`<dl class="figures">${of.filter(Boolean).map(showFigure)}</dl>`;
+
+/**
+ * Radio buttons that look like tabs.
+ *
+ * @template {string} T
+ * @param {Binding<T> & { options: [value: NoInfer<T>, text: string][] }} props
+ */
 export const Switch = ({ name, options, value, onChange }) => html`
   <div class="switch" role="radiogroup" aria-label=${name}>${options.map(
     ([one, text]) => html`
-    <label><input type="radio" name=${name} value=${one} checked=${one === value} onChange=${() => onChange(one)} /><span>${text}</span></label>`,
+    <label>
+      <input type="radio" name=${name} value=${one} checked=${one === value} onChange=${() => onChange(one)} />
+      <span>${text}</span>
+    </label>`,
   )}
   </div>`;
 
@@ -189,24 +316,70 @@ export function SpanSwitch() {
     options=${[['15m', '15 min'], ['1h', '1 h'], ['24h', '24 h'], ['30d', '30 days']]} />`;
 }
 
-/** A search field whose text is the parameter filter of the address. The key '/' leads to it. */
+/**
+ * A search field whose text is the parameter filter of the address. The key '/' leads to it.
+ *
+ * @param {{ label: string, value?: string }} props
+ */
 export const Filter = ({ label, value = '' }) => html`
-  <input id="filter" type="search" aria-label=${label} placeholder=${label} value=${value} autocomplete="off" spellcheck=${false}
+  <input id="filter" type="search" aria-label=${label} placeholder=${label}
+    value=${value} autocomplete="off" spellcheck=${false}
     onInput=${event => setQuery({ filter: event.target.value, page: null })} />`;
 
-/** The state of a form, and a function that gives a field its name, value and listener. */
+/**
+ * The props that tie a field to a value of its form.
+ *
+ * @template T
+ * @typedef {{ name: string, value: T, onChange: (value: T) => void }} Binding
+ */
+
+/**
+ * @template Values
+ * @typedef {<Name extends keyof Values & string>(name: Name) => Binding<Values[Name]>} Bind
+ */
+
+/**
+ * The state of a form, and a function that gives a field its name, value and listener.
+ *
+ * @template Values
+ * @param {Values} initial
+ * @returns {[values: Values, field: Bind<Values>, set: (changes: Partial<Values>) => void]}
+ */
 export function useFields(initial) {
   const [values, setValues] = useState(initial);
+  /** @param {Partial<Values>} changes */
   const set = changes => setValues(last => ({ ...last, ...changes }));
-  return [values, name => ({ name, value: values[name], onChange: value => set({ [name]: value }) }), set];
+  return [
+    values,
+    name => ({ name, value: values[name], onChange: value => setValues(last => ({ ...last, [name]: value })) }),
+    set,
+  ];
 }
 
+/**
+ * @typedef {object} FieldProps
+ * @property {string} label
+ * @property {View} [hint]
+ * @property {string} value
+ * @property {(value: string) => void} onChange
+ * @property {string} [name]
+ * @property {string} [type]
+ * @property {string} [placeholder]
+ * @property {string} [autocomplete]
+ * @property {boolean} [required]
+ * @property {string} [min]
+ * @property {string} [max]
+ */
+
+/** @param {FieldProps} props */
 export const Field = ({ label, hint, onChange, ...input }) => html`
   <label class="field"><span>${label}</span>
-    <input autocomplete="off" autocapitalize="off" spellcheck=${false} ...${input} onInput=${event => onChange(event.target.value)} />
+    <input autocomplete="off" autocapitalize="off" spellcheck=${false} ...${input}
+      onInput=${event => onChange(event.target.value)} />
     ${hint && html`<small>${hint}</small>`}
   </label>`;
 
+/** @param {Binding<string> & { label: string, options: string[][] }} props */
 export const Select = ({ label, options, onChange, ...select }) => html`
   <label class="field"><span>${label}</span>
     <select ...${select} onChange=${event => onChange(event.target.value)}>
@@ -214,19 +387,33 @@ export const Select = ({ label, options, onChange, ...select }) => html`
     </select>
   </label>`;
 
+/** @param {Binding<boolean> & { children: View }} props */
 export const Check = ({ name, value, onChange, children }) => html`
-  <label class="check"><input type="checkbox" name=${name} checked=${value} onChange=${event => onChange(event.target.checked)} />
-    <span>${children}</span></label>`;
+  <label class="check">
+    <input type="checkbox" name=${name} checked=${value} onChange=${event => onChange(event.target.checked)} />
+    <span>${children}</span>
+  </label>`;
 
-/** Text to copy, such as a command. */
+/**
+ * @typedef {object} CopyableProps
+ * @property {string} id
+ * @property {string} label
+ * @property {string} text
+ */
+
+/**
+ * Text to copy, such as a command.
+ *
+ * @param {CopyableProps} props
+ */
 export function Copyable({ id, label, text }) {
-  const [copied, setCopied] = useState(null);
-  const shown = useRef();
+  const [copied, setCopied] = useState(/** @type {string | null} */ (null));
+  const shown = useRef(/** @type {HTMLElement | null} */ (null));
   // Browsers offer the clipboard on https and localhost only.
   const copy = () =>
     (navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard'))).then(
       () => setCopied(text),
-      () => getSelection().selectAllChildren(shown.current),
+      () => shown.current && getSelection()?.selectAllChildren(shown.current),
     );
   return html`
     <div class="copyable">
@@ -235,7 +422,12 @@ export function Copyable({ id, label, text }) {
     </div>`;
 }
 
-/** Shows a dialog until it is closed. content gets the function that closes it. */
+/**
+ * Shows a dialog until it is closed. content gets the function that closes it.
+ *
+ * @param {string} title
+ * @param {(close: () => void) => View} content
+ */
 export function openDialog(title, content) {
   const dialog = document.createElement('dialog');
   const close = () => dialog.close();
@@ -251,11 +443,19 @@ export function openDialog(title, content) {
   dialog.showModal();
 }
 
-/** Says for a while what was done. undo is optional. */
+/**
+ * Says for a while what was done.
+ *
+ * @param {string} text
+ * @param {(() => void) | null} [undo]
+ */
 export const notify = (text, undo) => dispatchEvent(new CustomEvent('notice', { detail: { text, undo } }));
 
+/** @param {Error} error */
+export const notifyFailure = error => notify(error.message);
+
 export function Notice() {
-  const [notice, setNotice] = useState(null);
+  const [notice, setNotice] = useState(/** @type {WindowEventMap['notice']['detail'] | null} */ (null));
   useEvent('notice', event => setNotice(event.detail));
   useEffect(() => {
     const timer = setTimeout(() => setNotice(null), 20000); // the events keep the undo

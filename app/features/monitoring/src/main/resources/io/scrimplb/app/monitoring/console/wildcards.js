@@ -4,30 +4,48 @@ import { ask, change, save } from './changes.js';
 import { acmeStep, Terms } from './settings.js';
 import { Card, Field, html, Select, Table, useCanChange, useResource } from './ui.js';
 
-/** The name of each provider, and how to get a token from it. */
+/** @import { Binding } from './ui.js' */
+
+/** @typedef {{ provider: string, token: string }} Account */
+
+/**
+ * The name of each provider, and how to get a token from it.
+ *
+ * @type {Record<string, [name: string, hint: string]>}
+ */
 const PROVIDERS = {
   cloudflare: ['Cloudflare', 'It needs the permissions Zone Read and DNS Edit for this zone.'],
   digitalocean: ['DigitalOcean', 'It needs the scopes to read, create and delete domain records.'],
   hetzner: ['Hetzner', 'It needs read and write access to the project that has this zone.'],
 };
 
+const PROVIDER_OPTIONS = Object.entries(PROVIDERS).map(([id, [name]]) => [id, name]);
+
+/** @param {string} name */
 const pathOf = name => `wildcards/${encodeURIComponent(name)}`;
+
+/**
+ * @param {string} name
+ * @param {Account} account
+ */
 const accountStep = (name, { provider, token }) => ({
   method: 'PUT',
   path: pathOf(name),
   body: { provider, token: token.trim() },
 });
 
+/** @param {(name: keyof Account) => Binding<string>} field */
 const accountFields = field => html`
-  <${Select} label="DNS provider" options=${Object.entries(PROVIDERS).map(([id, [name]]) => [id, name])} ...${field('provider')} />
+  <${Select} label="DNS provider" options=${PROVIDER_OPTIONS} ...${field('provider')} />
   <${Field} label="API token" type="password" autocomplete="new-password" required ...${field('token')}
     hint="${PROVIDERS[field('provider').value][1]} It is never shown again." />`;
 
-/** @param isHttpsOn whether certificates are already ordered automatically */
+/** @param {boolean} isHttpsOn whether certificates are already ordered automatically */
 export function addWildcard(isHttpsOn) {
   ask({
     title: 'Add a wildcard certificate',
-    text: 'One certificate covers all names directly below a domain. They need not be reachable from the internet, and stay out of the public certificate logs.',
+    text: `One certificate covers all names directly below a domain.
+      They need not be reachable from the internet, and stay out of the public certificate logs.`,
     initial: { domain: '', provider: 'cloudflare', token: '', email: '' },
     fields: field => html`
       <${Field} label="Domain" placeholder="*.example.com" required ...${field('domain')} />
@@ -46,6 +64,7 @@ export function addWildcard(isHttpsOn) {
   });
 }
 
+/** @param {Api.Wildcard} wildcard */
 function replaceToken({ name, provider }) {
   ask({
     title: `Replace the token of ${name}`,
@@ -63,10 +82,12 @@ function replaceToken({ name, provider }) {
   });
 }
 
+/** @param {Api.Wildcard} wildcard */
 function remove({ name }) {
   change({
     title: `Remove ${name}?`,
-    text: 'Its token is deleted. Each name below it then gets its own certificate, and appears in the public certificate logs.',
+    text: `Its token is deleted.
+      Each name below it then gets its own certificate, and appears in the public certificate logs.`,
     action: 'Remove',
     danger: true,
     step: () => ({ method: 'DELETE', path: pathOf(name), comment: `Remove ${name}` }),
@@ -75,14 +96,20 @@ function remove({ name }) {
 
 export function Wildcards() {
   const wildcards = useResource('wildcards', 30000).data?.wildcards ?? [];
-  const buttons = wildcard => html`
-    <button type="button" aria-label="Replace token of ${wildcard.name}" onClick=${() => replaceToken(wildcard)}>Replace token…</button>
-    <button type="button" aria-label="Remove ${wildcard.name}" onClick=${() => remove(wildcard)}>Remove…</button>`;
-  const columns = [
-    ['Wildcard', ({ name }) => html`<strong>${name}</strong>`],
-    ['DNS provider', ({ provider }) => PROVIDERS[provider][0]],
-    useCanChange() && ['Actions', buttons, 'actions'],
-  ];
+  const canChange = useCanChange();
   if (!wildcards.length) return null;
-  return html`<${Card} id="wildcards" title="Wildcards"><${Table} rows=${wildcards} rowKey=${({ name }) => name} columns=${columns} /><//>`;
+  /** @param {Api.Wildcard} wildcard */
+  const buttons = wildcard => html`
+    <button type="button" aria-label="Replace token of ${wildcard.name}" onClick=${() => replaceToken(wildcard)}>
+      Replace token…
+    </button>
+    <button type="button" aria-label="Remove ${wildcard.name}" onClick=${() => remove(wildcard)}>Remove…</button>`;
+  return html`
+    <${Card} id="wildcards" title="Wildcards">
+      <${Table} rows=${wildcards} rowKey=${({ name }) => name} columns=${[
+        ['Wildcard', ({ name }) => html`<strong>${name}</strong>`],
+        ['DNS provider', ({ provider }) => PROVIDERS[provider][0]],
+        canChange && ['Actions', buttons, 'actions'],
+      ]} />
+    <//>`;
 }

@@ -1,0 +1,214 @@
+// Reads what the editor begins with, and turns its fields into the steps that save them.
+import { applicationPath, find, read, readDocument, readFile, send } from './api.js';
+import { list } from './format.js';
+import {
+  accessOverride,
+  acmeStep,
+  BLANK,
+  documentFields,
+  fileFields,
+  flagOf,
+  isDocument,
+  isFile,
+  routeOf,
+  settingFields,
+  settingsOf,
+  speaksHttp,
+  takesWholePort,
+} from './settings.js';
+
+/** @import { SharedDocument } from './api.js' */
+/** @import { Step } from './changes.js' */
+/** @import { HashOf, Values } from './settings.js' */
+
+/**
+ * What the form begins with. A new application has only the machines and the values.
+ *
+ * @typedef {object} Start
+ * @property {Api.Machine[]} machines
+ * @property {Values} values
+ * @property {Api.Application} [application]
+ * @property {SharedDocument} [document] the document that holds its settings, or would hold them
+ * @property {Api.LocalFile | null} [file] its file on this machine
+ * @property {boolean} [inFile] whether its settings go to the file, and not to the document
+ * @property {Api.Access | null} [access]
+ */
+
+/**
+ * Reads what the form begins with.
+ *
+ * @param {string | null} name null for a new application
+ * @param {Api.Session} session
+ * @returns {Promise<Start>}
+ */
+export async function load(name, session) {
+  const { machines } = await read('machines');
+  if (!name) {
+    const hasContainers = session.owner && (await read('containers')).containers.length > 0;
+    return { machines, values: { ...BLANK, place: hasContainers ? 'container' : session.owner ? 'local' : 'address' } };
+  }
+  const whole = await readDocument(`static-backends/${name}`);
+  if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
+  const [application, document, file, access] = await Promise.all([
+    read(applicationPath(name)),
+    readDocument(`applications/${name}`),
+    session.owner ? readFile(name) : null,
+    find(`effective-config/${encodeURIComponent(name)}/access`),
+  ]);
+  /** @type {Partial<Values>} */
+  const route = file?.keys ? fileFields(file.keys) : { place: 'elsewhere', protocol: application.protocol ?? 'http' };
+  // Settings that the shared configuration already has for it are changed there.
+  const settingKeys = [...Object.keys(settingsOf(BLANK, {})), 'replace'];
+  const isShared = Object.entries(document.content ?? {}).some(([key, value]) => value && settingKeys.includes(key));
+  const hasPasswordFilter = access?.defined.password && !file?.keys?.password;
+  const inFile = Boolean(file?.keys) && !isShared && !hasPasswordFilter;
+  const keys = inFile ? file?.keys : { ...document.content, ...access?.['in-force'] };
+  return {
+    machines,
+    application,
+    document,
+    file,
+    inFile,
+    access: inFile ? null : access,
+    values: { ...BLANK, name, ...settingFields(keys), ...route },
+  };
+}
+
+/**
+ * An existing application without a target answers by itself, for example with a redirect.
+ *
+ * @param {Start} start
+ */
+export const needsTarget = start => !start.document || Boolean(start.values.target);
+
+/**
+ * As with labels, a container must not get the requests for all unknown hosts by accident.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ */
+export const needsDomain = (values, start) =>
+  !start.document && values.place === 'container' && !takesWholePort(values) && !values.path && !values.listenPort;
+
+/**
+ * What is still missing, in words; nothing if the form is complete.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ * @param {boolean} wantsHttps
+ */
+export function missing(values, start, wantsHttps) {
+  const needs = [
+    values.place === 'container' && !values.container.trim() && 'the container',
+    !values.name && 'a name',
+    needsDomain(values, start) && !values.domains.trim() && 'a domain',
+    values.place === 'redirect'
+      ? !values.location.trim() && 'the redirect target'
+      : values.place !== 'elsewhere' &&
+        !values.target.trim() &&
+        needsTarget(start) &&
+        (values.place === 'address' ? 'its address' : 'its port'),
+    takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
+    wantsHttps && !/.@./.test(values.email) && 'your email address',
+    speaksHttp(values) &&
+      values.login === 'password' &&
+      values.users.some(user => !user.name || !(user.password || user.hash)) &&
+      'user and password',
+    speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
+    speaksHttp(values) && values.headers.some(row => row.name && !row.value) && 'the value of the header',
+  ].filter(Boolean);
+  return needs.length ? `Fill in ${list(needs)}.` : null;
+}
+
+/**
+ * The step that writes the file of an application of this machine. It names only the keys that have changed, so the
+ * others keep their form.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ * @param {HashOf} hashOf
+ */
+function fileStep(values, start, hashOf) {
+  /** @param {object} body */
+  const step = body => ({ method: 'POST', path: 'local-applications', body });
+  if (!start.file)
+    return step({
+      application: flagOf(values),
+      settings: { container: routeOf(values).container, ...settingsOf(values, {}, hashOf) },
+    });
+  /** @type {(fields: Values) => Record<string, unknown>} */
+  const keysOf = fields => {
+    const { container, redirect, domains, paths, protocol, 'listen-port': port } = routeOf(fields);
+    return {
+      container,
+      redirect,
+      domains,
+      paths,
+      protocol,
+      'listen-port': port,
+      ...(start.inFile && settingsOf(fields, start.file?.keys ?? {}, hashOf)),
+    };
+  };
+  const before = keysOf(start.values);
+  const target = values.target === start.values.target ? '' : values.target.trim();
+  const changed = Object.entries(keysOf(values)).filter(
+    ([key, value]) => JSON.stringify(value) !== JSON.stringify(before[key]),
+  );
+  return (
+    (target || changed.length > 0) &&
+    step({
+      application: `${values.name}=${target}`,
+      settings: Object.fromEntries(changed.map(([key, value]) => [key, value ?? null])),
+      revision: start.file.revision,
+    })
+  );
+}
+
+/**
+ * Adds the passwords of the form to hashes, a map from password to hash.
+ *
+ * @param {Values} values
+ * @param {Map<string, string>} hashes
+ */
+export async function hashPasswords({ login, users }, hashes) {
+  for (const { password } of login === 'password' ? users : []) {
+    if (!password || hashes.has(password)) continue;
+    const { hash } = await send('POST', 'password-hashes', { password });
+    // Another call may have been quicker, and its hash is on the page already.
+    if (!hashes.has(password)) hashes.set(password, hash);
+  }
+}
+
+/**
+ * The steps that save the form. Protection comes first, so that the application is never public without it.
+ *
+ * @param {Values} values
+ * @param {Start} start
+ * @param {boolean} wantsHttps
+ * @param {Map<string, string>} hashes
+ * @returns {Promise<Step[]>}
+ */
+export async function plan(values, start, wantsHttps, hashes) {
+  const { name } = values;
+  const kind = isDocument(values) ? 'static-backends' : 'applications';
+  if (!start.document && (await find(applicationPath(name))))
+    throw new Error(`An application named ${name} already exists; choose another name, or edit that one.`);
+  await hashPasswords(values, hashes);
+  const { content: before = {}, revision } = start.document ?? (await readDocument(`${kind}/${name}`));
+  /** @type {HashOf} */
+  const hashOf = password => hashes.get(password);
+  const inFile = isFile(values) && (start.inFile ?? true);
+  const settings = settingsOf(values, { ...before, ...start.access?.['in-force'] }, hashOf);
+  const body = {
+    ...before,
+    ...(isDocument(values) && routeOf(values)),
+    ...settings,
+    ...(start.access && accessOverride(settings, before, start.access)),
+  };
+  return [
+    !inFile &&
+      JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision },
+    wantsHttps && acmeStep(values.email),
+    isFile(values) && fileStep(values, start, hashOf),
+  ].filter(Boolean);
+}
