@@ -13,29 +13,15 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-import auth
-import cpu
-import endurance
-import growth
-import idle
-import line
-import machine
-import memory
-import quiet
-import rate
-import results
-import startup
-import syscalls
-import tools
-import tunnel
-import warmup
-from failure import Failure
-from peers import MACHINE_MEMORY_LIMIT, OTHERS, Native, Peer, Scrimp
-from report import report
-from scenarios import BY_NAME, HEADLINE, Scenario
+from figures import results
+from figures.report import report
+from harness import machine, tools
+from harness.failure import Failure
+from harness.paths import JAR, ROOT
+from harness.peers import MACHINE_MEMORY_LIMIT, OTHERS, Native, Peer, Scrimp
+from harness.scenarios import BY_NAME, HEADLINE, Scenario
+from parts import auth, cpu, endurance, growth, idle, line, memory, quiet, rate, startup, syscalls, tunnel, warmup
 
-_ROOT = Path(__file__).resolve().parents[2]
-_JAR = _ROOT / "app" / "target" / "scrimp-proxy.jar"
 # The command `all` ends a part that takes longer than this.
 _PART_SECONDS = 900
 _NATIVE_PARTS = ("quiet", "cpu", "rate", "warmup", "memory", "startup")
@@ -99,18 +85,23 @@ def _parser() -> argparse.ArgumentParser:
         "--until-ratio",
         type=float,
         metavar="RATIO",
-        help=f"measure a scenario for up to {cpu.FURTHER_SECONDS} s longer while a jar's ratio is above RATIO; for tests",
+        help=f"measure a scenario for up to {cpu.FURTHER_SECONDS} s longer while a jar's ratio is above RATIO;"
+        " for tests",
     )
 
     calm = add("quiet", "CPU time and memory of a quiet site, from its start", _quiet, _add_part, _add_native, _add_jvm)
     calm.add_argument("--windows", type=_positive, default=6, help="(default %(default)s)")
     calm.add_argument("--seconds", type=_positive, default=30, help="length of a window (default %(default)s)")
-    calm.add_argument("--warmup", type=_positive, default=60, help="seconds of load before the warm row (default %(default)s)")
+    calm.add_argument(
+        "--warmup", type=_positive, default=60, help="seconds of load before the warm row (default %(default)s)"
+    )
 
     highest = add("rate", "the highest request rate on one CPU, and its p99", _rate, _add_part, _add_native, _add_jvm)
     highest.add_argument("--rounds", type=_positive, default=5, help="(default %(default)s)")
     highest.add_argument("--seconds", type=_positive, default=4, help="for each proxy in a round (default %(default)s)")
-    highest.add_argument("--warmup", type=_positive, default=40, help="seconds of load for each jar (default %(default)s)")
+    highest.add_argument(
+        "--warmup", type=_positive, default=40, help="seconds of load for each jar (default %(default)s)"
+    )
 
     first = add("warmup", "latency in the first seconds after a start", _warmup, _add_part, _add_native, _add_jvm)
     first.add_argument("--starts", type=_positive, default=3, help="of each jar (default %(default)s)")
@@ -127,11 +118,17 @@ def _parser() -> argparse.ArgumentParser:
     add("readme", "write the README's figures and the page of measurements", _readme).add_argument("file", type=Path)
     add("syscalls", "count system calls per request", _syscalls, _add_programs, _add_jvm, _add_scenarios)
 
-    lasting = add("endurance", "a soak of a whole 512 MB machine, with Docker and PHP; needs root", _endurance, _add_jars)
-    lasting.add_argument("--native", type=_executable, metavar="FILE", help="a native executable to soak instead of the jars")
+    lasting = add(
+        "endurance", "a soak of a whole 512 MB machine, with Docker and PHP; needs root", _endurance, _add_jars
+    )
+    lasting.add_argument(
+        "--native", type=_executable, metavar="FILE", help="a native executable to soak instead of the jars"
+    )
     lasting.add_argument("--minutes", type=_positive, default=30, help="(default %(default)s)")
 
-    logins = add("auth", "what passwords cost, and what wrong ones do to other applications", _auth, _add_jars, _add_jvm)
+    logins = add(
+        "auth", "what passwords cost, and what wrong ones do to other applications", _auth, _add_jars, _add_jvm
+    )
     logins.add_argument("--rounds", type=_positive, default=7, help="of each kind (default %(default)s)")
     logins.add_argument("--warmup", type=_positive, default=40, help="seconds of load before (default %(default)s)")
 
@@ -140,12 +137,16 @@ def _parser() -> argparse.ArgumentParser:
 
 def _add_part(parser: argparse.ArgumentParser) -> None:
     _add_programs(parser)
-    parser.add_argument("--out", type=Path, default="results.json", help="its other parts are kept (default %(default)s)")
+    parser.add_argument(
+        "--out", type=Path, default="results.json", help="its other parts are kept (default %(default)s)"
+    )
     parser.add_argument("--archives", metavar="DIRECTORY", help="keeps the class data archives for the next run")
 
 
 def _add_native(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--native", type=_executable, metavar="FILE", help="a native executable to measure beside the jars")
+    parser.add_argument(
+        "--native", type=_executable, metavar="FILE", help="a native executable to measure beside the jars"
+    )
 
 
 def _add_jvm(parser: argparse.ArgumentParser) -> None:
@@ -155,7 +156,9 @@ def _add_jvm(parser: argparse.ArgumentParser) -> None:
 
 def _add_scenarios(parser: argparse.ArgumentParser) -> None:
     headline = ",".join(scenario.name for scenario in HEADLINE)
-    parser.add_argument("--scenarios", default=headline, help=f"of {', '.join(BY_NAME)} (default: the first {len(HEADLINE)})")
+    parser.add_argument(
+        "--scenarios", default=headline, help=f"of {', '.join(BY_NAME)} (default: the first {len(HEADLINE)})"
+    )
 
 
 def _add_programs(parser: argparse.ArgumentParser) -> None:
@@ -198,7 +201,9 @@ def _others(options: argparse.Namespace) -> list[Peer]:
 
 def _ours(options: argparse.Namespace) -> list[Scrimp]:
     java, archives = tools.java(options.java), Path(options.archives)
-    return [Scrimp(name, jar, java, options.java_options, archives / name, options.memory) for name, jar in _jars(options)]
+    return [
+        Scrimp(name, jar, java, options.java_options, archives / name, options.memory) for name, jar in _jars(options)
+    ]
 
 
 def _native(options: argparse.Namespace) -> list[Native]:
@@ -215,7 +220,7 @@ def _digest(file: Path) -> str:
 
 def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
     jars = []
-    for text in options.jar or [str(_JAR)]:
+    for text in options.jar or [str(JAR)]:
         name, _, file = text.rpartition("=")
         jar = Path(file).resolve()
         if not jar.is_file():
@@ -342,7 +347,7 @@ def _report(options: argparse.Namespace) -> None:
 
 
 def _readme(options: argparse.Namespace) -> None:
-    missing = results.write_readme(results.read(options.file), _ROOT)
+    missing = results.write_readme(results.read(options.file), ROOT)
     _say("Wrote README.md, its chart and the page of measurements.")
     if missing:
         _say(f"Left out as missing or failed: {', '.join(missing)}.")

@@ -14,24 +14,21 @@ from pathlib import Path
 from unittest import mock
 from xml.etree import ElementTree
 
-import chart
 import cli
-import cpu
-import endurance
-import results
-import summary
-import syscalls
-import tools
-from cpu import FURTHER_SECONDS, Plan, take_windows
-from failure import Failure, Missing
-from load import Load, good_responses, visit_latencies
-from origin import PAGE
-from peers import OTHERS, Scrimp
-from process import Process
-from procfs import worked, working
-from report import cpu_cell, cpu_tables
-from scenarios import BY_NAME
-from warmup import p99
+from figures import chart, results, summary
+from figures.report import cpu_cell, cpu_tables
+from harness import tools
+from harness.failure import Failure, Missing
+from harness.load import Load, good_responses, visit_latencies
+from harness.origin import PAGE
+from harness.paths import ROOT
+from harness.peers import OTHERS, Scrimp
+from harness.process import Process
+from harness.procfs import worked, working
+from harness.scenarios import BY_NAME
+from parts import cpu, endurance, syscalls
+from parts.cpu import FURTHER_SECONDS, Plan, take_windows
+from parts.warmup import p99
 
 
 def window(busy: float = 0.5, errors: dict[str, int] | None = None, **micros: float) -> dict:
@@ -43,13 +40,23 @@ def figures(only: dict) -> dict:
 
 
 def entry(*jars: str) -> dict:
-    return {"date": "today", "machine": {"cpu": "test"}, "versions": {}, "jars": {jar: f"digest of {jar}" for jar in jars}}
+    return {
+        "date": "today",
+        "machine": {"cpu": "test"},
+        "versions": {},
+        "jars": {jar: f"digest of {jar}" for jar in jars},
+    }
 
 
 def measured(only: dict, *jars: str) -> dict:
     """Returns the parts that the README needs, with all figures derived from one window."""
     costs, part = only["us"], entry(*jars)
-    quiet = {"seconds": 1, "windows": [only], "start": costs, "memory": {peer: (2 * us, us) for peer, us in costs.items()}}
+    quiet = {
+        "seconds": 1,
+        "windows": [only],
+        "start": costs,
+        "memory": {peer: (2 * us, us) for peer, us in costs.items()},
+    }
     quiet["warm"] = [only]
     rate = {peer: [{"rate": 1e6 / us, "p99_ms": us, "busy": 1}] for peer, us in costs.items()}
     return {"cpu": part | {"figures": figures(only)}, "quiet": part | {"quiet": quiet}, "rate": part | {"rate": rate}}
@@ -118,7 +125,9 @@ class Ratios(unittest.TestCase):
 
     def test_use_the_nginx_of_the_same_group(self):
         windows = [window(nginx=10, scrimp=9), window(nginx=20, caddy=60)]
-        self.assertEqual([cpu_cell(windows, peer) for peer in ("nginx", "caddy", "haproxy")], ["1 (10 µs)", "3.00", "–"])
+        self.assertEqual(
+            [cpu_cell(windows, peer) for peer in ("nginx", "caddy", "haproxy")], ["1 (10 µs)", "3.00", "–"]
+        )
 
     def test_are_marked_if_the_cpu_was_full(self):
         self.assertEqual(cpu_cell([window(busy=0.9, nginx=10, scrimp=9)], "scrimp"), "0.90 †")
@@ -129,10 +138,14 @@ class Ratios(unittest.TestCase):
 
 
 class Windows(unittest.TestCase):
-    plan = Plan([*OTHERS.values(), Scrimp("scrimp", Path("a.jar"), "java")], [], 0, 0, windows=3, seconds=1, until_ratio=2)
+    plan = Plan(
+        [*OTHERS.values(), Scrimp("scrimp", Path("a.jar"), "java")], [], 0, 0, windows=3, seconds=1, until_ratio=2
+    )
 
     def taken(self, costs: list[int], clock=lambda: 0, errors=None) -> list[int]:
-        windows = take_windows(self.plan, lambda turn: window(errors=errors, nginx=10, caddy=50, scrimp=costs[turn]), clock)
+        windows = take_windows(
+            self.plan, lambda turn: window(errors=errors, nginx=10, caddy=50, scrimp=costs[turn]), clock
+        )
         return [taken["us"]["scrimp"] for taken in windows]
 
     def test_are_the_planned_ones_if_our_jar_is_cheap_enough(self):
@@ -142,7 +155,9 @@ class Windows(unittest.TestCase):
         self.assertEqual(self.taken([50, 40, 30, 19, 18, 17, 16]), [19, 18, 17])
 
     def test_end_when_the_time_is_over(self):
-        self.assertEqual(self.taken([50, 40, 30, 29, 28], itertools.count(0, FURTHER_SECONDS / 2).__next__), [40, 30, 29])
+        self.assertEqual(
+            self.taken([50, 40, 30, 29, 28], itertools.count(0, FURTHER_SECONDS / 2).__next__), [40, 30, 29]
+        )
 
     def test_are_not_replaced_if_requests_failed(self):
         self.assertEqual(self.taken([50, 40, 30, 19], errors={"scrimp": 1}), [50, 40, 30])
@@ -151,8 +166,10 @@ class Windows(unittest.TestCase):
         stage, jar = mock.Mock(load=Load(0, Path())), mock.Mock(peer=self.plan.peers[-1])
         plan = replace(self.plan, training_seconds=1)
         for failed in ([[0, 3]], [[0, 0], [3]]):
-            with mock.patch("exchange.check"), mock.patch.object(Load, "send", side_effect=failed):
-                self.assertRaisesRegex(Failure, "3 requests failed", cpu._measure_scenario, plan, stage, [jar], BY_NAME["h2"])
+            with mock.patch("harness.exchange.check"), mock.patch.object(Load, "send", side_effect=failed):
+                self.assertRaisesRegex(
+                    Failure, "3 requests failed", cpu._measure_scenario, plan, stage, [jar], BY_NAME["h2"]
+                )
 
     def test_have_nginx_in_each_group(self):
         groups = [[peer.name for peer in group] for group in self.plan.groups()]
@@ -190,7 +207,7 @@ class Report(unittest.TestCase):
 
         file = self.root / "results.json"
         results.save(file, "idle", {"table": "kept"})
-        with mock.patch("cpu.measure", fail), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
+        with mock.patch("parts.cpu.measure", fail), redirect_stdout(StringIO()), redirect_stderr(StringIO()):
             self.assertEqual(cli.main(["cpu", "--peers=", f"--jar={file}", "--java=true", f"--out={file}"]), 1)
         parts = results.read(file)
         self.assertEqual((parts["idle"], parts["cpu"]["failure"]), ({"table": "kept"}, "caddy ended"))
@@ -198,16 +215,24 @@ class Report(unittest.TestCase):
         self.assertRaisesRegex(Failure, "complete measurement", results.write_readme, parts, self.root)
 
     def test_the_readme_shows_only_the_last_jar_even_where_it_loses(self):
-        files = [self.root / name for name in ("README.md", "app/docs/reference/measurements.md", "app/docs/images/speed.svg")]
+        files = [
+            self.root / name
+            for name in ("README.md", "app/docs/reference/measurements.md", "app/docs/images/speed.svg")
+        ]
         for file in files:
             file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_text((Path(__file__).resolve().parents[2] / file.relative_to(self.root)).read_text())
+            file.write_text((ROOT / file.relative_to(self.root)).read_text())
         parts = measured(window(nginx=10, before=777, after=20, native=15), "before", "after")
         idle = "| | jar | % |\n|---|---|---|\n| alone | before | 77.7 |\n| alone | after | 0.3 |"
         parts["idle"] = entry("before", "after") | {"table": idle}
         self.assertIn("line", results.write_readme(parts, self.root))
         readme, page, picture = (file.read_text() for file in files)
-        for expected in ("| Scrimp LB | Native | nginx |", "| CPU, quiet site, first minutes | 2.0 | 1.5 | 1.0 |", "| 40 (20) |", "## More"):
+        for expected in (
+            "| Scrimp LB | Native | nginx |",
+            "| CPU, quiet site, first minutes | 2.0 | 1.5 | 1.0 |",
+            "| 40 (20) |",
+            "## More",
+        ):
             self.assertIn(expected, readme)
         for expected in ("| nginx | Scrimp LB | Native |", "| 2.00 | 1.50 |", "| alone | 0.3 |", "digest of after"):
             self.assertIn(expected, page)

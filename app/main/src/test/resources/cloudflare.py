@@ -2,6 +2,7 @@
 
 Arguments: the API token and the TSIG secret. It reads chain.pem and key.pem from the working directory.
 """
+
 import http.server
 import json
 import ssl

@@ -1,4 +1,5 @@
 """delay.py DEVICE DEVICE MILLISECONDS: copies Ethernet frames between two devices, each after a delay."""
+
 import collections
 import select
 import socket

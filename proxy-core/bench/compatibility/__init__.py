@@ -1,0 +1,1 @@
+"""The program `compat`, which runs ordinary applications behind each proxy."""

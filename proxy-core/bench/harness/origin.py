@@ -1,0 +1,89 @@
+"""The origin behind all proxies: nginx answering from memory, on two ports so that there is something to balance."""
+
+import os
+import random
+from pathlib import Path
+
+from harness import tools
+from harness.exchange import await_answer
+from harness.process import Process
+
+SMALL = b"s" * 128
+TEN_K = b"k" * 10_240
+HUNDRED_K = b"h" * 102_400
+ONE_M = b"m" * 1_048_576
+
+
+def _page(size: int) -> bytes:
+    """Always the same HTML. Like a real page, it shrinks to about a quarter."""
+    chance = random.Random(1)
+    words = ["".join(chance.choices("etaoinshrdlucmfwypvbg", k=chance.randint(2, 9))) for _ in range(800)]
+    frequencies = [1 / rank for rank in range(1, len(words) + 1)]
+    page = ""
+    while len(page) < size:
+        link, *text = chance.choices(words, frequencies, k=chance.randint(4, 24))
+        page += f'<li class="entry"><a href="/pages/{link}">{link}</a>\n  <p>{" ".join(text)}.</p></li>\n'
+    return page[:size].encode()
+
+
+PAGE = _page(51_200)
+BODIES = {"/small": SMALL, "/10k": TEN_K, "/100k": HUNDRED_K, "/1m": ONE_M}
+BODIES |= {"/files/10k": TEN_K, "/files/1m": ONE_M, "/gzip/50k": PAGE}
+
+
+def temporary_paths(directory: Path) -> str:
+    """nginx's directives that keep its files in a directory of ours; not all builds know all of them."""
+    kinds = ("client_body_temp_path", "proxy_temp_path", "fastcgi_temp_path", "uwsgi_temp_path", "scgi_temp_path")
+    return " ".join(f"{kind} {directory}/{kind};" for kind in kinds)
+
+
+def nginx_main(directory: Path) -> str:
+    """What every nginx here starts with: one worker in the foreground."""
+    # Without this a worker of root's nginx becomes nobody, who may not enter our directory.
+    user = "user root;" if os.geteuid() == 0 else ""
+    return f"daemon off; worker_processes 1; {user} pid {directory}/nginx.pid; error_log {directory}/error.log warn;"
+
+
+def write_files(directory: Path) -> Path:
+    """A directory for a peer to serve by itself."""
+    (directory / "www/files").mkdir(parents=True)
+    for name in ("10k", "1m"):
+        (directory / "www/files" / name).write_bytes(BODIES[f"/files/{name}"])
+    return directory / "www"
+
+
+def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
+    (directory / "1m").write_bytes(ONE_M)
+    (directory / "100k").write_bytes(HUNDRED_K)
+    (directory / "gzip").mkdir()
+    (directory / "gzip/50k").write_bytes(PAGE)
+    servers = "\n".join(
+        f"""  server {{
+    listen 127.0.0.1:{port} backlog=4096;
+    add_header X-Endpoint {port};
+    root {directory};
+    location /gzip/ {{ default_type text/html; }}
+    location = /small {{ return 200 "{SMALL.decode()}"; }}
+    location = /10k {{ set $part "{TEN_K[:2560].decode()}"; return 200 "$part$part$part$part"; }}
+  }}"""
+        for port in ports
+    )
+    configuration = directory / "nginx.conf"
+    configuration.write_text(f"""{nginx_main(directory)}
+events {{ worker_connections 16384; }}
+http {{
+  access_log off; server_tokens off; default_type text/plain; {temporary_paths(directory)}
+  keepalive_timeout 600s; keepalive_requests 1000000000;
+  sendfile on; tcp_nopush on; tcp_nodelay on; open_file_cache max=10 inactive=600s;
+{servers}
+}}
+""")
+    command = [tools.path_of("nginx"), "-e", f"{directory}/error.log", "-c", str(configuration)]
+    origin = Process(command, cpu, directory / "log")
+    try:
+        for port in ports:
+            await_answer("the origin", origin, port)
+    except BaseException:
+        origin.stop()
+        raise
+    return origin
