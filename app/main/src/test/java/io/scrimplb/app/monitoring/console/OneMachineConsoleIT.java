@@ -13,7 +13,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /** The console of a single machine with one application file and a certificate, in a real browser. */
-@Tag(Part.BROWSERS)
 class OneMachineConsoleIT {
     /** The key {@code timeouts.tunnel-idle} is about WebSockets, and not about the tunnel between machines. */
     private static final String CLUSTER_TERMS = "(?i)\\b(member|cluster|announc|offer|tunnel(?!-idle))";
@@ -33,6 +32,7 @@ class OneMachineConsoleIT {
 
     private final int httpsPort = RefusingAddress.portForLater();
 
+    /** The only journey of the gate that needs a browser. */
     @Test
     void theApplicationPageShowsSettingsOriginAndCertificateAndAnEditKeepsTheComments() throws Exception {
         Path file = Files.createDirectory(directory.resolve("apps.d")).resolve("diary.yaml");
@@ -71,10 +71,12 @@ class OneMachineConsoleIT {
             browser.open(machine.url() + "#/apps/blog");
             browser.awaitText("#settings", "defined on ");
             assertThat(browser.text("#settings")).doesNotContainPattern("defined on \\S+-[0-9a-f]{8}\\b");
+            assertThat(browser.errors()).noneMatch(error -> error.contains("Uncaught"));
         }
     }
 
     @Test
+    @Tag(Part.BROWSERS)
     void aUserFindsOutWhyASiteIsClosedAndReopensIt() throws Exception {
         Path applications = Files.createDirectory(directory.resolve("apps.d"));
         try (ConsoleCluster machine = startMachine(applications);
