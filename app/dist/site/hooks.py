@@ -13,18 +13,21 @@ from mkdocs.structure.files import File
 _HERE = Path(__file__).resolve().parent
 _TOP = _HERE.parents[2]
 _DOCS = _TOP / "app/docs"
+_CONSOLE = _TOP / "app/features/monitoring/src/main/resources/io/scrimplb/app/monitoring/console"
 _CONTENTS = _DOCS / "README.md"
 # The files that the site does not take from the same path below app/docs.
 _MOVED = {
-    _TOP / "README.md": "index.md",
-    _CONTENTS: "contents.md",
+    _CONTENTS: "index.md",
+    _TOP / "README.md": "overview.md",
     _TOP / "SECURITY.md": "security.md",
     _TOP / "CONTRIBUTING.md": "contributing.md",
     _TOP / "CHANGELOG.md": "changelog.md",
     _HERE / "style.css": "style.css",
+    _CONSOLE / "icon.svg": "icon.svg",
 }
-# These pages mention every subject, so they would displace the guides in search results.
-_NOT_SEARCHED = ("changelog/", "contents/", "development/", "reference/compatibility/", "reference/features/")
+# These pages mention every subject, so they would displace the guides in search results. "#" stands for the
+# sections of the first page.
+_NOT_SEARCHED = ("#", "changelog/", "development/", "reference/compatibility/", "reference/features/")
 _LINK = re.compile(r"\[(?P<text>(?:[^\[\]]|\[[^\[\]]*])*)]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)]*)?\)")
 _log = logging.getLogger("mkdocs.hooks")
 
@@ -36,7 +39,7 @@ def _site_path(file: Path) -> str | None:
 
 def on_config(config):
     """Each heading of the table of contents becomes a section, with the pages that are first listed below it."""
-    sections, heading, listed = {}, None, {"index.md", "contents.md"}
+    sections, heading, listed = {}, None, {"index.md"}
     for line in _CONTENTS.read_text("utf-8").splitlines():
         if line.startswith("##"):
             heading = line.lstrip("# ")
@@ -48,7 +51,7 @@ def on_config(config):
     for page in _DOCS.rglob("*.md"):
         if _site_path(page) not in listed:
             _log.warning("%s is not listed in %s", page, _CONTENTS)
-    config["nav"] = [{"Overview": "index.md"}, {"Contents": "contents.md"}, *({name: pages} for name, pages in sections.items())]
+    config["nav"] = [{"Start": "index.md"}, *({name: pages} for name, pages in sections.items())]
     if config["site_url"]:
         # build-site writes this page.
         config["nav"].append({"Download": config["site_url"] + "download.html"})

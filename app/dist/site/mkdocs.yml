@@ -14,7 +14,8 @@ extra:
 theme:
   name: material
   font: false # The default would load fonts from Google.
-  icon: {logo: material/call-split}
+  logo: icon.svg # hooks.py takes it from the console.
+  favicon: icon.svg
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default, toggle: {icon: material/weather-night, name: Dark mode}}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, toggle: {icon: material/weather-sunny, name: Light mode}}
