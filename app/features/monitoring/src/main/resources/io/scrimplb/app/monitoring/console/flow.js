@@ -4,12 +4,12 @@ import { count, plural } from './format.js';
 import { byMachine, machineMark } from './machines.js';
 import { applicationLink, Card, html, Mark, Pending, pace, Shared, useContext, useResource } from './ui.js';
 
-const MOST = 8; // machines
-
 /** @import { MergedMachine } from './machines.js' */
 /** @import { MarkState } from './ui.js' */
 
 /** @typedef {(endpoint: Api.Endpoint) => unknown} EndpointTest */
+
+const MOST = 8; // machines
 
 /**
  * The requests in a second that the endpoints get which a test accepts.
