@@ -9,14 +9,15 @@ import io.scrimplb.app.core.config.load.ConfigLoader;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.process.Recording;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.AccessLogSlot;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
-import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import java.lang.reflect.Field;
@@ -60,7 +61,7 @@ final class FeatureOrderTest {
         ScrimpModules.ALL.forEach(module -> module.addTo(core));
 
         try (Features features = core.assemble()) {
-            Recording.assertUnchanged("features/load-balancer.txt", describe(features));
+            Recording.assertUnchanged("features/load-balancer.txt", describe(features, FeatureGroup.BALANCER_ORDER));
         }
     }
 
@@ -75,26 +76,25 @@ final class FeatureOrderTest {
         ScrimpModules.ALL.forEach(module -> module.addTo(core));
 
         try (Features features = core.assemble()) {
-            Recording.assertUnchanged("features/backend.txt", describe(features));
+            Recording.assertUnchanged("features/backend.txt", describe(features, FeatureGroup.BACKEND_ORDER));
         }
     }
 
     private LoadedConfig load(Role role, String keys) throws Exception {
         Path file = Files.writeString(
                 directory.resolve("scrimp.yaml"),
-                "bind-address: 127.0.0.1\ncluster-secret: " + ClusterSecret.generate().reveal() + "\n" + keys);
+                "bind-address: 127.0.0.1\ncluster-secret: "
+                        + ClusterSecret.generate().reveal() + "\n" + keys);
         return new ConfigLoader(ScrimpModules.schema(), Map.of(), List.of())
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
-    private static String describe(Features features) throws ReflectiveOperationException {
-        return describe("open", old(features, "all"))
-                + describe("start", old(features, "starting"))
-                + describe("leave", old(features, "leaving"))
-                + describe("close", old(features, "stopping"));
+    private static String describe(Features features, FeatureGroup.Order order) throws ReflectiveOperationException {
+        return describe("open", features.all())
+                + describe("start", features.inOrder(order.starting()))
+                + describe("leave", features.inOrder(order.leaving()))
+                + describe("close", features.inOrder(order.stopping()));
     }
-
-    @SuppressWarnings("unchecked") static List<Feature> old(Features f, String n) throws ReflectiveOperationException { Field x = Features.class.getDeclaredField(n); x.setAccessible(true); return (List<Feature>) x.get(f); } //OLD
 
     private static String describe(String step, List<Feature> order) throws ReflectiveOperationException {
         StringBuilder text = new StringBuilder(Recording.HEADING + step + "\n");

@@ -12,9 +12,6 @@ import java.util.function.Consumer;
  * optionally leave or release, and close.
  */
 public interface Feature extends AutoCloseable {
-    /** A placeholder for a feature that is not configured. */
-    Feature NONE = new Feature() {};
-
     /**
      * Reads files and registers topics, resources, problem sources and readiness checks. Called before any feature is
      * started.

@@ -3,60 +3,68 @@ package io.scrimplb.app.core.feature;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.io.FailureLog;
 import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Starts and stops the features of a load balancer or backend.
+ * Starts and stops the features of a load balancer or backend, in an order that {@link FeatureGroup} gives. Within a
+ * group, features keep the order in which they were added.
  *
- * <p>Each lifecycle step calls the features in the order given by its own list. In such a list, the placeholder {@link
- * #OTHERS} stands for all features that are not listed explicitly.
- *
- * <p>Thread-safe; steps never overlap.
+ * <p>Add all features on one thread, before the start. From then on, this class is thread-safe and steps never overlap.
  */
 public final class Features implements AutoCloseable {
-    /** A placeholder for use in an ordered list of features. It stands for all features that the list does not name. */
-    public static final Feature OTHERS = new Feature() {};
-
-    private final List<Feature> all;
-    private final List<Feature> starting;
-    private final List<Feature> leaving;
-    private final List<Feature> stopping;
+    private final FeatureGroup.Order order;
+    private final Set<Feature> added = new LinkedHashSet<>();
+    private final Map<FeatureGroup, List<Feature>> groups = new EnumMap<>(FeatureGroup.class);
     private volatile boolean released;
 
-    /**
-     * Defines the order in which the features are started and stopped.
-     *
-     * @param all all features, in opening order
-     * @param stopping the order for releasing and closing
-     * @throws IllegalArgumentException unless {@code starting}, {@code leaving} and {@code stopping} each contain
-     *     {@link #OTHERS}, which marks the position of all unlisted features
-     */
-    public Features(List<Feature> all, List<Feature> starting, List<Feature> leaving, List<Feature> stopping) {
-        this.all = List.copyOf(all);
-        this.starting = complete(starting, all);
-        this.leaving = complete(leaving, all);
-        this.stopping = complete(stopping, all);
+    public Features(FeatureGroup.Order order) {
+        this.order = order;
     }
 
-    private static List<Feature> complete(List<Feature> order, List<Feature> all) {
-        if (!order.contains(OTHERS)) {
-            throw new IllegalArgumentException("a feature order must include a position for unlisted features");
-        }
-        List<Feature> complete = new ArrayList<>(order);
-        complete.addAll(
-                order.indexOf(OTHERS),
-                all.stream().filter(feature -> !order.contains(feature)).toList());
-        return complete;
+    /** Adds features to a group. A feature that is in several groups of a step takes the first position. */
+    public void add(FeatureGroup group, Feature... features) {
+        added.addAll(List.of(features));
+        groups.computeIfAbsent(group, first -> new ArrayList<>()).addAll(List.of(features));
+    }
+
+    /** Returns all features in the order in which they open. */
+    public List<Feature> all() {
+        return arrange(List.copyOf(added), order.opening());
+    }
+
+    /** Returns all features in the order of a step. Those that it does not name keep the order in which they open. */
+    public List<Feature> inOrder(List<FeatureGroup> step) {
+        return arrange(all(), step);
+    }
+
+    private List<Feature> arrange(List<Feature> all, List<FeatureGroup> step) {
+        List<Feature> others = new ArrayList<>(all);
+        step.stream()
+                .filter(group -> group != FeatureGroup.OTHERS)
+                .map(this::members)
+                .forEach(others::removeAll);
+        return step.stream()
+                .flatMap(group -> (group == FeatureGroup.OTHERS ? others : members(group)).stream())
+                .distinct()
+                .toList();
+    }
+
+    private List<Feature> members(FeatureGroup group) {
+        return groups.getOrDefault(group, List.of());
     }
 
     /** Opens all features and then starts them. If any feature fails, all are closed. */
     public synchronized void start(FeatureContext context) throws StartException {
         try {
-            for (Feature feature : all) {
+            for (Feature feature : all()) {
                 feature.open(context);
             }
-            for (Feature feature : starting) {
+            for (Feature feature : inOrder(order.starting())) {
                 feature.start();
             }
         } catch (StartException | RuntimeException | Error e) {
@@ -73,13 +81,13 @@ public final class Features implements AutoCloseable {
      */
     public synchronized void leave() {
         if (!released) {
-            run(leaving, Feature::leave);
+            run(order.leaving(), Feature::leave);
         }
     }
 
     public synchronized void release() {
         released = true;
-        run(stopping, Feature::release);
+        run(order.stopping(), Feature::release);
     }
 
     /** Returns whether releasing or closing has begun. Never blocks. */
@@ -90,11 +98,11 @@ public final class Features implements AutoCloseable {
     @Override
     public synchronized void close() {
         released = true;
-        run(stopping, Feature::close);
+        run(order.stopping(), Feature::close);
     }
 
     /** Runs a step for each feature, continuing after failures. */
-    private static void run(List<Feature> order, Consumer<Feature> step) {
-        order.forEach(feature -> new FailureLog("stopping").run(() -> step.accept(feature)));
+    private void run(List<FeatureGroup> stepOrder, Consumer<Feature> step) {
+        inOrder(stepOrder).forEach(feature -> new FailureLog("stopping").run(() -> step.accept(feature)));
     }
 }

@@ -4,8 +4,7 @@
  * <p>A component implements {@link Feature}. When opened, it registers its API resources, metrics and problems with the
  * {@link FeatureContext}. The {@link Features} class drives the life cycle of all components.
  *
- * <p>A backend defines its features in one list. A load balancer collects its features from modules, which can control
- * the ordering through {@link FeatureOrder}.
+ * <p>{@link FeatureGroup} gives the order in which a load balancer and a backend start and stop their features.
  */
 @NullMarked
 package io.scrimplb.app.core.feature;

@@ -1,5 +1,9 @@
 package io.scrimplb.app.core.feature;
 
+import static io.scrimplb.app.core.feature.FeatureGroup.ADMIN;
+import static io.scrimplb.app.core.feature.FeatureGroup.CLUSTER;
+import static io.scrimplb.app.core.feature.FeatureGroup.METRICS;
+import static io.scrimplb.app.core.feature.FeatureGroup.OTHERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,13 +22,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FeaturesTest {
     private final List<String> steps = new ArrayList<>();
     private final Set<String> failing = new HashSet<>();
-    private final Feature a = recording("a");
-    private final Feature b = recording("b");
-    private final Features features = new Features(
-            List.of(a, b),
-            List.of(b, Features.OTHERS),
-            List.of(Features.OTHERS, a),
-            List.of(Features.OTHERS, Feature.onClose(() -> steps.add("last"))));
+    private final Features features = new Features(new FeatureGroup.Order(
+            List.of(OTHERS), List.of(ADMIN, OTHERS), List.of(OTHERS, CLUSTER), List.of(OTHERS, METRICS)));
+
+    @BeforeEach
+    void addFeatures() {
+        features.add(METRICS, Feature.onClose(() -> steps.add("last")));
+        features.add(CLUSTER, recording("a"));
+        features.add(ADMIN, recording("b"));
+    }
 
     private Feature recording(String name) {
         return new Feature() {

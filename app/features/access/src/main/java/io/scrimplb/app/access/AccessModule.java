@@ -17,6 +17,7 @@ import io.scrimplb.app.core.cluster.ClusterIdentity;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
@@ -80,12 +81,9 @@ public final class AccessModule implements FeatureModule {
                 applyAgain));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
-        balancer.add(
-                bans,
-                rates,
-                Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))),
-                auth,
-                console);
+        balancer.add(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))));
+        balancer.add(FeatureGroup.LOGINS, auth);
+        balancer.add(FeatureGroup.CONSOLE, console);
         balancer.extend(new BalancerExtension() {
             @Override
             public ProxySpec bind(ProxySpec spec) {
@@ -97,8 +95,6 @@ public final class AccessModule implements FeatureModule {
         var lists = new ListFeature(balancer);
         balancer.add(lists);
         balancer.extend(lists);
-        // Stop the proxy first. It needs the console and authentication features until its last client disconnects.
-        balancer.stopping().after(balancer.proxyShutdown(), console, auth);
     }
 
     @Override

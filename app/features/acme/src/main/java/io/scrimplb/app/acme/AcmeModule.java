@@ -13,7 +13,7 @@ import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.balancer.BalancerCore;
@@ -57,16 +57,10 @@ public final class AcmeModule implements FeatureModule {
                 balancer.isReplacing());
         balancer.extend(acme);
         wildcards.onChange(acme::settingsChanged);
-        balancer.opening().after(balancer.routing(), wildcards);
-        balancer.opening().after(wildcards, acme);
         balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
-        // Hand our certificate orders over to another load balancer at the very start of shutdown. The CA's validation
-        // requests may still be sent to us, and at that stage we can still answer them.
-        balancer.leaving().before(Features.OTHERS, acme);
-
         var local = new LocalCaFeature(balancer);
         balancer.extend(local);
-        balancer.opening().after(acme, local);
+        balancer.add(FeatureGroup.ACME, wildcards, acme, local);
     }
 
     @Override

@@ -15,6 +15,7 @@ import io.scrimplb.app.agent.config.DockerSchema;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.backend.BackendCore;
 import io.scrimplb.app.roles.balancer.BalancerCore;
@@ -65,17 +66,14 @@ public final class AgentModule implements FeatureModule {
         var own = new OwnApplications(balancer);
         HostedApplications hosted = own.hosted();
         balancer.extend(own);
-        // These features must see cluster events before balancer.placements() does, so open them first.
-        for (Feature feature : hosted.features()) {
-            balancer.opening().before(balancer.placements(), feature);
-        }
-        balancer.opening().before(balancer.placements(), own);
+        hosted.features().forEach(feature -> balancer.add(FeatureGroup.OWN_APPLICATIONS, feature));
+        balancer.add(FeatureGroup.OWN_APPLICATIONS, own);
         balancer.add(Feature.onOpen(context -> {
             var documents = new ApplicationDocuments(balancer.store(), balancer.config(), hosted.changes());
             context.addResources(ApplicationResources.of(hosted, Optional.of(documents)));
         }));
-        balancer.leaving().before(balancer.readiness(), Feature.onLeave(hosted.announcer()::goodbye));
-        balancer.stopping().after(balancer.proxyShutdown(), hosted.local());
+        balancer.add(FeatureGroup.GOODBYE, Feature.onLeave(hosted.announcer()::goodbye));
+        balancer.add(FeatureGroup.OWN_ENDPOINTS, hosted.local());
     }
 
     @Override

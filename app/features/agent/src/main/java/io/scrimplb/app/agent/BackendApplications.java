@@ -10,7 +10,7 @@ import io.scrimplb.app.core.config.application.AnnouncementCodec;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.feature.Features;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.process.Version;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
@@ -51,15 +51,9 @@ final class BackendApplications implements BackendCore.Applications, Announcer.A
     static void addTo(BackendCore backend) {
         var applications = new BackendApplications(backend);
         backend.setApplications(applications);
-        for (Feature feature : applications.hosted.features()) {
-            backend.add(feature);
-        }
-        backend.add(applications);
-        backend.starting().before(Features.OTHERS, applications.hosted.tunnels());
-        // Tunnels must refuse to forward traffic to the admin server, so they need its address. Start them last, when
-        // that address is known.
-        backend.starting().last(applications);
-        backend.leaving().before(backend.cluster(), applications);
+        applications.hosted.features().forEach(backend::add);
+        backend.add(FeatureGroup.TUNNELS, applications.hosted.tunnels());
+        backend.add(FeatureGroup.ANNOUNCEMENT, applications);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.cli.OrchestratorCommand;
 import io.scrimplb.app.fleet.cli.StoreCommand;
@@ -25,7 +26,6 @@ import io.scrimplb.app.roles.balancer.BalancerCore;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.app.roles.balancer.FeatureModule;
 import java.util.List;
-import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -65,26 +65,16 @@ public final class FleetModule implements FeatureModule {
             balancer.setStore(
                     new PostgresStore(store, balancer.state(), balancer.config(), balancer.peers(), balancer.roster()));
         }
-        Feature tree = settings.section(ParentsConfig.class).isPresent() ? addParents(balancer) : Feature.NONE;
+        settings.section(ParentsConfig.class).ifPresent(parents -> addParents(balancer, parents));
         DnsFeature dns = addDns(balancer);
-        Feature virtualIp = virtualIp(balancer, dns);
-        Feature orchestrator = orchestrator(balancer, dns);
-        balancer.add(virtualIp, orchestrator);
-
-        balancer.starting().before(balancer.readiness(), orchestrator);
-        balancer.leaving().first(orchestrator);
-        // Withdraw our address from DNS before reporting "not ready". Otherwise, shutdown skips the wait for DNS caches
-        // to expire.
-        balancer.leaving().before(balancer.readiness(), dns);
-        balancer.leaving().after(balancer.readiness(), virtualIp, Feature.onLeave(dns::awaitResolvers), tree);
-        // Stop these features first. They hand the DNS entry and virtual IP to a replacement process, and that must
-        // happen while this load balancer is still ready.
-        balancer.stopping().first(orchestrator, dns, virtualIp);
+        settings.section(VirtualIpConfig.class)
+                .ifPresent(config -> balancer.add(FeatureGroup.VIRTUAL_IP, virtualIp(balancer, config, dns)));
+        balancer.add(FeatureGroup.ORCHESTRATOR, orchestrator(balancer, dns));
     }
 
-    private static Feature addParents(BalancerCore balancer) {
+    private static void addParents(BalancerCore balancer, ParentsConfig config) {
         var parents = new Parents(
-                balancer.settings().section(ParentsConfig.class).orElseThrow(),
+                config,
                 balancer.proxy(),
                 balancer.registry(),
                 balancer.certificates().material().fallback(),
@@ -92,7 +82,7 @@ public final class FleetModule implements FeatureModule {
                 balancer.state().path(),
                 balancer.cluster()::joined,
                 balancer.listen().address());
-        balancer.opening().before(balancer.conditions(), parents);
+        balancer.add(FeatureGroup.PARENTS, parents);
         balancer.setSpecTarget(parents::apply);
         balancer.extend(new BalancerExtension() {
             @Override
@@ -105,7 +95,6 @@ public final class FleetModule implements FeatureModule {
                 parents.follow();
             }
         });
-        return parents;
     }
 
     private static DnsFeature addDns(BalancerCore balancer) {
@@ -116,7 +105,8 @@ public final class FleetModule implements FeatureModule {
                 balancer::isReady,
                 balancer.metrics(),
                 balancer.isReplacing());
-        balancer.add(dns);
+        balancer.add(FeatureGroup.DNS, dns);
+        balancer.add(FeatureGroup.DNS_EXPIRY, Feature.onLeave(dns::awaitResolvers));
         balancer.extend(new BalancerExtension() {
             @Override
             public List<String> portsNotOpen() {
@@ -135,19 +125,16 @@ public final class FleetModule implements FeatureModule {
         return dns;
     }
 
-    private static Feature virtualIp(BalancerCore balancer, DnsFeature dns) {
-        Optional<VirtualIpConfig> config = balancer.settings().section(VirtualIpConfig.class);
-        return config.isEmpty()
-                ? Feature.NONE
-                : new VirtualIp(
-                        config.get(),
-                        balancer.peers(),
-                        balancer.roster(),
-                        dns::canServe,
-                        () -> balancer.routing().registry().lostApplications(),
-                        dns::addressesChanged,
-                        balancer.proxy().traffic(),
-                        balancer.state().path());
+    private static Feature virtualIp(BalancerCore balancer, VirtualIpConfig config, DnsFeature dns) {
+        return new VirtualIp(
+                config,
+                balancer.peers(),
+                balancer.roster(),
+                dns::canServe,
+                () -> balancer.routing().registry().lostApplications(),
+                dns::addressesChanged,
+                balancer.proxy().traffic(),
+                balancer.state().path());
     }
 
     private static Feature orchestrator(BalancerCore balancer, DnsFeature dns) {

@@ -5,6 +5,7 @@ import io.scrimplb.app.core.config.ConfigSection;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.metrics.AppMetrics;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
@@ -117,8 +118,7 @@ public final class MonitoringModule implements FeatureModule {
                 balancer.settings().section(AccessLogConfig.class).orElseThrow();
         var requestLogs = new RequestLogs(QueuedAccessLog.of(accessLog, balancer::label));
         balancer.setAccessLog(requestLogs);
-        balancer.add(requestLogs);
-        balancer.stopping().after(balancer.proxyShutdown(), requestLogs);
+        balancer.add(FeatureGroup.ACCESS_LOG, requestLogs);
 
         var events = new EventLog(balancer.clock());
         var changes = new ConfigurationChanges(events);

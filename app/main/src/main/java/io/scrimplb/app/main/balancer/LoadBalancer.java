@@ -5,6 +5,7 @@ import io.scrimplb.app.core.cluster.ClusterSetup;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.feature.Feature;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.peers.Roster;
@@ -64,7 +65,7 @@ public final class LoadBalancer implements RunningRole {
             core.addCatalogue(module);
             module.addTo(core);
         }
-        core.starting().before(core.readiness(), Feature.onStart(() -> warmUp.accept(proxy)));
+        core.add(FeatureGroup.WARM_UP, Feature.onStart(() -> warmUp.accept(proxy)));
         this.features = core.assemble();
     }
 

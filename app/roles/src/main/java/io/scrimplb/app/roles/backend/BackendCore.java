@@ -12,7 +12,7 @@ import io.scrimplb.app.core.config.load.Reload;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
@@ -68,10 +68,7 @@ public final class BackendCore {
     private final BackendStatus status;
     private final AdminAddress admin;
 
-    private final FeatureOrder opening = new FeatureOrder();
-    private final FeatureOrder starting = new FeatureOrder();
-    private final FeatureOrder leaving = new FeatureOrder();
-
+    private final Features features = new Features(FeatureGroup.BACKEND_ORDER);
     private @Nullable Applications applications;
 
     /**
@@ -99,18 +96,20 @@ public final class BackendCore {
         this.admin = new AdminAddress(
                 loaded, Role.BACKEND, state, ApiTokens.readOnly(identity::acceptedApiTokenKeys), this::adminSources);
 
-        opening.last(cluster);
-        // The backend joins the cluster in the background while startup continues.
-        starting.last(cluster, Features.OTHERS);
-        leaving.last(Features.OTHERS, cluster);
+        add(FeatureGroup.CLUSTER, cluster);
+        add(FeatureGroup.ADMIN, admin);
+        add(FeatureGroup.STATE_FILES, Feature.onClose(() -> files.ifPresent(SavedStates::close)));
+        add(FeatureGroup.METRICS, Feature.onClose(context.metrics()::close));
     }
 
-    /**
-     * Adds features. At startup, the cluster membership is opened first, then the added features in order, and finally
-     * the admin server.
-     */
-    public void add(Feature... features) {
-        opening.last(features);
+    /** Adds features whose position does not matter. */
+    public void add(Feature... added) {
+        features.add(FeatureGroup.OTHERS, added);
+    }
+
+    /** Adds features at the positions that {@link FeatureGroup#BACKEND_ORDER} gives to a group. */
+    public void add(FeatureGroup group, Feature... added) {
+        features.add(group, added);
     }
 
     /** Sets the component that supplies this backend's applications. Only one module may call this. */
@@ -123,24 +122,16 @@ public final class BackendCore {
 
     /** Completes the backend after all modules have added their features. Call it once. */
     public Features assemble() {
-        opening.last(
-                Feature.onOpen(to -> {
-                    to.addListener(status);
-                    to.addProblems(watch::problems);
-                    if (files.isPresent()) {
-                        to.addProblems(files.get()::problems);
-                    }
-                    to.addCheck(watch::check);
-                    to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
-                }),
-                admin);
-        List<Feature> stopping = List.of(
-                Features.OTHERS,
-                cluster,
-                admin,
-                Feature.onClose(() -> files.ifPresent(SavedStates::close)),
-                Feature.onClose(context.metrics()::close));
-        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping);
+        add(Feature.onOpen(to -> {
+            to.addListener(status);
+            to.addProblems(watch::problems);
+            if (files.isPresent()) {
+                to.addProblems(files.get()::problems);
+            }
+            to.addCheck(watch::check);
+            to.addResources(List.of(ReloadResource.of(Role.BACKEND, this::reload)));
+        }));
+        return features;
     }
 
     /** Reads the configuration file again, and applies only its applications. */
@@ -179,10 +170,7 @@ public final class BackendCore {
         return directories;
     }
 
-    /**
-     * Returns the feature that joins and leaves the cluster. Modules can place their own features before or after it in
-     * {@link #starting} and {@link #leaving}.
-     */
+    /** Returns the feature that joins and leaves the cluster. */
     public BackendMembership cluster() {
         return cluster;
     }
@@ -194,19 +182,6 @@ public final class BackendCore {
     /** Returns the context with which features register when they open. */
     public FeatureContext context() {
         return context;
-    }
-
-    /** Returns the order in which features are started. Features that are not listed start at the position of {@link Features#OTHERS}. */
-    public FeatureOrder starting() {
-        return starting;
-    }
-
-    /**
-     * Returns the order in which {@link Feature#leave} is called. Features that are not listed take the position of
-     * {@code Features.OTHERS}.
-     */
-    public FeatureOrder leaving() {
-        return leaving;
     }
 
     /**

@@ -20,7 +20,7 @@ import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.feature.AdminAddress;
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.feature.FeatureOrder;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.metrics.Metrics;
 import io.scrimplb.app.core.peers.Peers;
@@ -112,17 +112,11 @@ public final class BalancerCore {
     private final FeatureContext context = new FeatureContext();
     private final Routing routing;
     private final Readiness readiness;
-    private final Feature placements;
-    private final Feature proxyShutdown;
-    private final FeatureOrder opening = new FeatureOrder();
-    private final FeatureOrder starting = new FeatureOrder();
-    private final FeatureOrder leaving = new FeatureOrder();
-    private final FeatureOrder stopping = new FeatureOrder();
+    private final Features features = new Features(FeatureGroup.BALANCER_ORDER);
 
     private final List<BalancerExtension> extensions = new CopyOnWriteArrayList<>();
     private final AccessLogSlot accessLog;
     private final LocalApplications local;
-    private final Feature stateFiles;
     private final boolean replacing;
     private @Nullable Function<ProxySpec, List<SpecProblem>> specTarget;
     private @Nullable ConfigStore store;
@@ -206,14 +200,7 @@ public final class BalancerCore {
             readiness.replacesAnother();
         }
 
-        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
-        var answers = new PlacementAnswers(
-                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
-        this.stateFiles = Feature.of(files);
-        this.placements = Feature.onOpen(to -> to.addListener(answers));
-        this.proxyShutdown = Feature.onClose(proxy::close);
-
-        addCommonFeatures(credentials, leases, guards, savedBackends, credentialProblems, uncovered, mark);
+        addCommonFeatures(credentials, leases, savedBackends, credentialProblems, uncovered, mark);
     }
 
     private ClusterMembership createMembership(LoadedConfig loaded, CredentialStore credentials) {
@@ -268,11 +255,13 @@ public final class BalancerCore {
     private void addCommonFeatures(
             CredentialStore credentials,
             LeaseService leases,
-            GuardTable guards,
             SavedBackends savedBackends,
             CredentialProblems credentialProblems,
             MissingCertificates uncovered,
             ClusterMark mark) {
+        var guards = new GuardTable(control, registry, peers, roster, files, Worker.named("guards"));
+        var answers = new PlacementAnswers(
+                control, guards, (member, placement) -> cluster.joined().answer(member, placement));
         var tunnels = new TunnelledBackends(proxy, control);
         var rollouts = new RolloutService(
                 control,
@@ -283,10 +272,15 @@ public final class BalancerCore {
                 new SavedRollouts(files, mark),
                 Worker.named("rollouts"));
         var away = new AwayBackends(control, peers, roster, savedBackends.codec(), Worker.named("away-backends"));
-        // When a member joins or leaves, the features are notified in this order. Keep 'tunnels' last in this call: it
-        // triggers a routing update, which needs the new peer list and readiness.
-        opening.last(stateFiles, cluster, credentials, access, config, readiness, local, tunnels);
-        opening.last(
+        add(FeatureGroup.STATE_FILES, Feature.of(files));
+        add(FeatureGroup.CLUSTER, cluster);
+        add(FeatureGroup.SEED, Feature.onStart(cluster::publish));
+        add(FeatureGroup.CONFIGURATION, credentials, access, config);
+        add(FeatureGroup.READINESS, readiness);
+        add(FeatureGroup.LOCAL_ENDPOINTS, local);
+        add(FeatureGroup.TUNNELS, tunnels);
+        add(
+                FeatureGroup.SHARED_STATE,
                 conditions,
                 healthChecks,
                 leases,
@@ -294,36 +288,15 @@ public final class BalancerCore {
                 guards,
                 new FileDefaultsTable(identity, config, control, registry, peers, roster, files),
                 new FirstCatchUp(identity, state, control, registry, peers),
-                rollouts,
-                placements,
-                new ClosedRouteResource(this::closedRoutes),
-                routing,
-                status,
-                credentialProblems);
-        opening.last(revocations(credentials, leases));
-        opening.last(api(rollouts, leases, uncovered), admin);
-
-        orderStartAndStop(tunnels);
-    }
-
-    private void orderStartAndStop(TunnelledBackends tunnels) {
-        // Bind the admin and cluster ports first, so that no client is accepted if either port is already in use.
-        starting.last(admin, cluster, Features.OTHERS);
-
-        // Routing opens the client ports, so it must wait until the other features have loaded their state.
-        starting.last(routing, Feature.onStart(cluster::publish), readiness);
-
-        // The order matters:
-        // 1. Report "not ready", so that new clients go elsewhere.
-        // 2. Freeze the routes, or leaving the cluster would remove all backends from them.
-        // 3. Leave the cluster, which closes the cluster port.
-        // 4. Close the tunnels. With the port closed, backends cannot reconnect.
-        leaving.last(readiness, Features.OTHERS, cluster, tunnels);
-
-        // The state files are closed after every feature that may still write to them.
-        stopping.last(readiness, Features.OTHERS, cluster, tunnels, admin, stateFiles);
-        stopping.last(
-                Feature.onClose(proxy.handover()::closeUnused), proxyShutdown, local, Feature.onClose(metrics::close));
+                rollouts);
+        add(FeatureGroup.PLACEMENTS, Feature.onOpen(to -> to.addListener(answers)));
+        add(new ClosedRouteResource(this::closedRoutes));
+        add(FeatureGroup.ROUTING, routing);
+        add(FeatureGroup.STATUS, status, credentialProblems);
+        add(FeatureGroup.STATUS, revocations(credentials, leases), api(rollouts, leases, uncovered));
+        add(FeatureGroup.ADMIN, admin);
+        add(FeatureGroup.PROXY, Feature.onClose(proxy.handover()::closeUnused), Feature.onClose(proxy::close));
+        add(FeatureGroup.METRICS, Feature.onClose(metrics::close));
     }
 
     /** Returns a feature that offers the API for credentials, and enforces their revocation. */
@@ -363,9 +336,14 @@ public final class BalancerCore {
 
     // ---- Extension points for modules
 
-    /** Adds features at the default position in the opening order, which is before the routing feature. */
-    public void add(Feature... features) {
-        opening.before(routing, features);
+    /** Adds features whose position does not matter. They start before the client ports open. */
+    public void add(Feature... added) {
+        features.add(FeatureGroup.OTHERS, added);
+    }
+
+    /** Adds features at the positions that {@link FeatureGroup#BALANCER_ORDER} gives to a group. */
+    public void add(FeatureGroup group, Feature... added) {
+        features.add(group, added);
     }
 
     /** Adds an extension. Extensions are called in the order in which they were added. */
@@ -412,9 +390,8 @@ public final class BalancerCore {
                 extension.documentsChanged(documents);
             }
         });
-        opening.after(config, used);
-        stopping.before(stateFiles, used);
-        return new Features(opening.toList(), starting.toList(), leaving.toList(), stopping.toList());
+        add(FeatureGroup.STORE, used);
+        return features;
     }
 
     // ---- Services for modules
@@ -424,10 +401,7 @@ public final class BalancerCore {
      * until {@link #assemble} has been called.
      */
     public <T> Optional<T> find(Class<T> type) {
-        return opening.toList().stream()
-                .filter(type::isInstance)
-                .map(type::cast)
-                .findFirst();
+        return features.all().stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 
     /** Reports an event for the event log. */
@@ -576,68 +550,14 @@ public final class BalancerCore {
         return context;
     }
 
-    /**
-     * Returns the feature that opens the client ports. Modules can order their own features before or after this one;
-     * see {@link #opening} and {@link #starting}.
-     */
+    /** Returns the feature that opens the client ports. */
     public Routing routing() {
         return routing;
     }
 
-    /**
-     * Returns the feature that decides whether this load balancer is ready for clients. Modules can start or stop their
-     * own features before or after this one.
-     */
+    /** Returns the feature that decides whether this load balancer is ready for clients. */
     public Readiness readiness() {
         return readiness;
-    }
-
-    /**
-     * Returns the feature that tells backends at which URLs their applications are served. Modules can open their own
-     * features before or after this one; see {@link #opening}.
-     */
-    public Feature placements() {
-        return placements;
-    }
-
-    /**
-     * Returns the feature that closes the proxy. Modules can stop their own features before or after this one; see
-     * {@link #stopping}.
-     */
-    public Feature proxyShutdown() {
-        return proxyShutdown;
-    }
-
-    /**
-     * Returns the order in which features are opened. The same order is used to list the features' problems and to
-     * deliver cluster events to the features.
-     */
-    public FeatureOrder opening() {
-        return opening;
-    }
-
-    /**
-     * Returns the order in which features are started. {@link Features#OTHERS} is a placeholder for all unlisted
-     * features.
-     */
-    public FeatureOrder starting() {
-        return starting;
-    }
-
-    /**
-     * Returns the order in which {@link Feature#leave} is called. {@code Features.OTHERS} is a placeholder for all
-     * unlisted features.
-     */
-    public FeatureOrder leaving() {
-        return leaving;
-    }
-
-    /**
-     * Returns the order in which features are released and closed. {@code Features.OTHERS} is a placeholder for all
-     * unlisted features.
-     */
-    public FeatureOrder stopping() {
-        return stopping;
     }
 
     /** Registers a module's problem codes, so that problems reported by other members can be rendered. */

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.core.feature.Feature;
 import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.core.feature.FeatureGroup;
 import io.scrimplb.app.core.feature.Features;
 import io.scrimplb.app.core.peers.Peers;
 import io.scrimplb.app.core.peers.Roster;
@@ -71,18 +72,15 @@ final class RolloutServiceTest {
                     roster,
                     new SavedRollouts(files, new ClusterMark("one", "0000", "0000")),
                     Worker.named("rollouts"));
-            List<Feature> order = List.of(Features.OTHERS);
-            features = new Features(
-                    List.of(
-                            rollouts,
-                            Feature.of(files),
-                            Feature.onOpen(context -> roster.open()),
-                            Feature.onClose(roster::close),
-                            Feature.onClose(control::close),
-                            Feature.onClose(proxy::close)),
-                    order,
-                    order,
-                    order);
+            features = new Features(FeatureGroup.BALANCER_ORDER);
+            features.add(
+                    FeatureGroup.OTHERS,
+                    rollouts,
+                    Feature.of(files),
+                    Feature.onOpen(context -> roster.open()),
+                    Feature.onClose(roster::close),
+                    Feature.onClose(control::close),
+                    Feature.onClose(proxy::close));
             started.add(this);
             features.start(new FeatureContext());
             control.start(TestCluster.policy(List.of()), List.of(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
