@@ -7,4 +7,19 @@ public record AllowSpec(List<String> networks) implements ClientListSpec {
     public AllowSpec {
         networks = List.copyOf(networks);
     }
+
+    @Override
+    public String name() {
+        return "allow";
+    }
+
+    @Override
+    public String summary() {
+        return "an allow list";
+    }
+
+    @Override
+    public boolean refusesByDefault() {
+        return true;
+    }
 }

@@ -9,7 +9,7 @@ import java.util.List;
  *
  * @param authorities the trusted CA certificates or individual client certificates; must not be empty
  */
-public record ClientCertificateSpec(List<X509Certificate> authorities) implements FilterSpec {
+public record ClientCertificateSpec(List<X509Certificate> authorities) implements AccessSpec {
     /** The header that carries the client certificate's subject, as ASCII in RFC 4514 format. */
     public static final String SUBJECT_HEADER = "X-Client-Subject";
 
@@ -27,16 +27,17 @@ public record ClientCertificateSpec(List<X509Certificate> authorities) implement
     }
 
     @Override
-    public Protection protection() {
-        return Protection.ACCESS;
+    public String name() {
+        return "client-certificate";
     }
 
-    /**
-     * Returns true, so that non-HTTP traffic such as raw TCP cannot bypass this filter. The proxy sees no client
-     * certificate on such connections, so it rejects them all.
-     */
     @Override
-    public boolean appliesToConnections() {
+    public String summary() {
+        return "a client certificate";
+    }
+
+    @Override
+    public boolean refusesByDefault() {
         return true;
     }
 

@@ -7,21 +7,11 @@ import java.util.List;
  * A filter that admits or rejects clients by their address. Besides networks, it may name external lists: files, written
  * as {@code file:PATH}, and host names. The proxy loads neither of them; see {@code AllowFilter.Bound}.
  */
-public sealed interface ClientListSpec extends FilterSpec permits AllowSpec, DenySpec {
+public sealed interface ClientListSpec extends AccessSpec permits AllowSpec, DenySpec {
     String FILE_PREFIX = "file:";
 
     /** Returns the entries: CIDR ranges, single addresses and external lists. */
     List<String> networks();
-
-    @Override
-    default Protection protection() {
-        return Protection.ACCESS;
-    }
-
-    @Override
-    default boolean appliesToConnections() {
-        return true;
-    }
 
     /** Returns the files and host names in a filter of any kind, whether or not it has a condition. */
     static List<String> externalLists(FilterSpec filter) {

@@ -4,6 +4,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -34,7 +35,7 @@ public record AuthSpec(
         List<String> groups,
         Basic basic,
         Optional<LoginConfig> service)
-        implements RequestFilter {
+        implements RequestFilter, AccessSpec {
 
     /** The header that tells the application which user has authenticated with a password. */
     public static final String USER_HEADER = "Remote-User";
@@ -154,16 +155,12 @@ public record AuthSpec(
     }
 
     @Override
-    public Protection protection() {
-        return Protection.ACCESS;
+    public String summary() {
+        return login.isEmpty() ? "a password" : "the login " + login;
     }
 
-    /**
-     * Returns true so that non-HTTP connections cannot bypass authentication. They carry no credentials and are always
-     * rejected.
-     */
     @Override
-    public boolean appliesToConnections() {
+    public boolean refusesByDefault() {
         return true;
     }
 

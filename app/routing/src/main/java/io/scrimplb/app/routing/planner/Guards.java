@@ -1,12 +1,10 @@
 package io.scrimplb.app.routing.planner;
 
 import io.scrimplb.app.core.config.settings.Lineage;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.planner.Guard.Layer;
 import io.scrimplb.app.routing.planner.Guard.Protection;
-import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -228,9 +226,7 @@ final class Guards {
         List<FilterSpec> defaults = policy.claims().defaults().settings().filters();
         return candidate.settings().filters().stream()
                 .filter(filter -> !defaults.contains(filter))
-                .anyMatch(filter -> filter instanceof AuthSpec
-                        || filter instanceof AllowSpec
-                        || filter instanceof ClientCertificateSpec);
+                .anyMatch(filter -> filter instanceof AccessSpec access && access.refusesByDefault());
     }
 
     /** Returns the route's own guard, and the guards for other protocols whose traffic the route would receive. */

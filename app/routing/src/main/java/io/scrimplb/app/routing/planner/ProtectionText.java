@@ -1,13 +1,11 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.routing.planner.Guard.Protection;
-import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.AccessSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -31,14 +29,10 @@ final class ProtectionText {
     }
 
     private static String kind(FilterSpec filter) {
-        if (filter instanceof AuthSpec auth) {
-            return auth.login().isEmpty() ? "a password" : "the login " + auth.login();
-        } else if (filter instanceof AllowSpec allow) {
-            return "an allow list (" + Findings.listed(allow.networks()) + ")";
-        } else if (filter instanceof DenySpec deny) {
-            return "a deny list (" + Findings.listed(deny.networks()) + ")";
+        if (filter instanceof ClientListSpec list) {
+            return list.summary() + " (" + Findings.listed(list.networks()) + ")";
         }
-        return filter instanceof ClientCertificateSpec ? "a client certificate" : "a fixed refusal";
+        return filter instanceof AccessSpec access ? access.summary() : "a fixed refusal";
     }
 
     private static String condition(FilterSpec filter) {

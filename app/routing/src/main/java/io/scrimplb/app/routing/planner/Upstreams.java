@@ -7,7 +7,6 @@ import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
-import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.NamedEndpoint;
@@ -21,6 +20,7 @@ import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.Capacity;
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.ClientListSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -148,8 +148,9 @@ final class Upstreams {
             // Default filters that need HTTP do not apply. A default login stays for TLS passthrough, so that the
             // proxy closes the connections instead of serving a domain without it.
             policy.claims().defaults().settings().filters().stream()
-                    .filter(common ->
-                            !common.appliesToConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
+                    .filter(common -> protocol.takesWholePort()
+                            ? !(common.unconditional() instanceof ClientListSpec)
+                            : !common.appliesToConnections())
                     .forEach(filters::remove);
             maintenance
                     .filter(spec -> !spec.allowed().isEmpty())

@@ -149,7 +149,7 @@ public final class ApplicationDefaults {
     private static List<EffectiveValue> values(SettingsLayer all) {
         SchemaReader reader = new SchemaReader(new ProblemList(), (key, siblings) -> key.type());
         List<Key<?>> keys = new ArrayList<>(SettingsSchema.MERGED);
-        keys.removeAll(EverydaySchema.KEYS);
+        FilterSchema.EVERYDAY.forEach(everyday -> keys.remove(everyday.key()));
         SettingsLayer others =
                 all.withFilters(filter -> EverydaySchema.describe(filter).isEmpty());
         reader.read(new ObjectType(true, keys), others.written(), "");

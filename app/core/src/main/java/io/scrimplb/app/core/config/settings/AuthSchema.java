@@ -11,8 +11,8 @@ import io.scrimplb.app.model.schema.ValueType.MapType;
 import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.List;
@@ -133,7 +133,7 @@ public final class AuthSchema {
                     "auth",
                     ObjectType.optional(USERS, LOGIN, EMAILS, GROUPS, CLIENT_CA, REALM, FORWARD_PASSWORD)
                             .checkedBy(AuthSchema::fault),
-                    "Requires users to authenticate with a password, a client certificate or a login" + " service.")
+                    "Requires users to authenticate with a password, a client certificate or a login service.")
             .protective();
 
     private AuthSchema() {}
@@ -174,8 +174,8 @@ public final class AuthSchema {
      * Converts an {@code auth} setting to filters. A client certificate check is a separate filter, which clients must
      * pass in addition to any password or login.
      */
-    static List<FilterSpec> filters(Values auth) {
-        List<FilterSpec> filters = new ArrayList<>();
+    static List<AccessSpec> filters(Values auth) {
+        List<AccessSpec> filters = new ArrayList<>();
         auth.find(CLIENT_CA).map(ClientCertificateSpec::new).ifPresent(filters::add);
         if (auth.has(USERS) || auth.has(LOGIN)) {
             filters.add(toSpec(auth));
@@ -183,7 +183,7 @@ public final class AuthSchema {
         return filters;
     }
 
-    private static FilterSpec toSpec(Values auth) {
+    private static AuthSpec toSpec(Values auth) {
         return new AuthSpec(
                 auth.need(USERS),
                 auth.find(LOGIN).orElse(""),

@@ -3,6 +3,8 @@ package io.scrimplb.app.core.config.settings;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.settings.EverydayKey.Flag;
+import io.scrimplb.app.core.config.settings.FilterKind.Role;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
@@ -19,18 +21,18 @@ import io.scrimplb.app.model.schema.ValueType.ObjectType;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.model.schema.Values;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * The everyday settings, which have the same name as a key, a label and a flag of {@code scrimp add}. Each one stands
- * for an entry of {@code filters}. They are expanded when a definition is read, so all later code sees only filters.
+ * The {@linkplain EverydayKey everyday keys} that differ from the key of their filter. All everyday keys are expanded
+ * when a definition is read, so later code sees only filters.
  */
 public final class EverydaySchema {
     private static final int PERMANENT_REDIRECT = 308;
@@ -62,33 +64,89 @@ public final class EverydaySchema {
                     "name", ScalarTypes.NAME, "Name of an entry of the load balancer's 'logins'.")
             .mandatory();
 
-    static final Key<List<Map.Entry<String, String>>> PASSWORD = Key.of(
+    private static final Key<List<Map.Entry<String, String>>> USERS = Key.of(
                     "password",
                     new ListType<>("USER:HASH", USER_AND_HASH),
                     "Requires the password of one of these users. Each entry is a line of htpasswd, or a name, a colon"
                             + " and the output of 'scrimp hash-password'.")
             .masked();
-    static final Key<Values> LOGIN = Key.of(
-                    "login",
-                    ObjectType.withShorthand(LOGIN_NAME, AuthSchema.EMAILS, AuthSchema.GROUPS),
-                    "Requires users to sign in with one of the load balancer's 'logins'.")
-            .protective();
-    static final Key<List<Map.Entry<String, String>>> HEADER = Key.of(
+    private static final Key<List<Map.Entry<String, String>>> HEADER_LINES = Key.of(
                     "header",
                     new ListType<>("\"NAME: VALUE\"", HEADER_LINE),
                     "Headers to set in all responses, such as \"X-Frame-Options: DENY\".")
             .masked();
-    static final Key<Boolean> STRIP_PREFIX = Key.of(
-            "strip-prefix", ScalarTypes.BOOLEAN, "Removes the application's path from each request. Off by default.");
-    static final Key<String> REDIRECT = Key.of(
-                    "redirect",
-                    LOCATION,
-                    "Redirects all requests with status 308. Their path and query are kept unless the URL has a path.")
-            .protective();
 
-    static final List<Key<?>> KEYS = List.of(FilterSchema.ALLOW, PASSWORD, LOGIN, HEADER, REDIRECT, STRIP_PREFIX);
+    static final EverydayKey PASSWORD = translated(
+            USERS,
+            new Flag("USER", "Requires this user's password"),
+            "/auth/users",
+            (entry, users) -> putAll(entry.withObject("/auth/users"), users),
+            users -> Optional.of(lines(users, ":", user -> true)));
+    static final EverydayKey LOGIN = translated(
+            Key.of(
+                            "login",
+                            ObjectType.withShorthand(LOGIN_NAME, AuthSchema.EMAILS, AuthSchema.GROUPS),
+                            "Requires users to sign in with one of the load balancer's 'logins'.")
+                    .protective(),
+            new Flag("NAME", "Requires a login with this entry of 'logins'"),
+            "/auth/login",
+            EverydaySchema::login,
+            name -> Optional.of(name.asText()));
+    static final EverydayKey HEADER = translated(
+            HEADER_LINES,
+            new Flag("'NAME: VALUE'", "Sets a header in all responses"),
+            "/headers/response/set",
+            (entry, lines) -> putAll(entry.withObject("/headers/response/set"), lines),
+            set -> Optional.of(lines(set, ": ", "Set-Cookie"::equalsIgnoreCase)));
+    static final EverydayKey STRIP_PREFIX = translated(
+            Key.of(
+                    "strip-prefix",
+                    ScalarTypes.BOOLEAN,
+                    "Removes the application's path from each request. Off by default."),
+            new Flag("", "Removes the application's path from each request"),
+            "/rewrite",
+            EverydaySchema::stripPrefix,
+            rewrite -> sole(rewrite, "/path")
+                    .filter(path -> path.asText().equals("/"))
+                    .map(path -> "true"));
+    static final EverydayKey REDIRECT = translated(
+            Key.of(
+                            "redirect",
+                            LOCATION,
+                            "Redirects all requests with status 308. Their path and query are kept unless the URL has a path.")
+                    .protective(),
+            new Flag(
+                    "URL",
+                    "Redirects all requests to URL. The request's path and query are kept unless URL has a path."
+                            + " Needs no TARGET"),
+            "/respond",
+            (entry, url) ->
+                    entry.putObject("respond").put("status", PERMANENT_REDIRECT).put("location", url),
+            respond -> Optional.of(respond.path("location").asText())
+                    .filter(url -> respond.size() == 2 && respond.path("status").asInt() == PERMANENT_REDIRECT));
+
+    private static final List<String> LISTED_FIRST =
+            List.of("password", "login", "allow", "header", "strip-prefix", "redirect");
+
+    /** The order of the everyday keys in the reference page and in {@code --help}. */
+    static final Comparator<Key<?>> LISTED = Comparator.comparingInt(
+            key -> LISTED_FIRST.contains(key.name()) ? LISTED_FIRST.indexOf(key.name()) : LISTED_FIRST.size());
 
     private EverydaySchema() {}
+
+    private static <T> EverydayKey translated(
+            Key<T> key,
+            Flag flag,
+            String pointer,
+            BiConsumer<ObjectNode, T> writer,
+            Function<JsonNode, Optional<String>> toText) {
+        Function<Values, ConfigNode.Mapping> toEntry = owner -> {
+            ObjectNode entry = JsonNodeFactory.instance.objectNode();
+            writer.accept(entry, owner.need(key));
+            return (ConfigNode.Mapping) ConfigJson.toNode(entry, owner.origin(key));
+        };
+        return new EverydayKey(key, flag, pointer, toEntry, toText);
+    }
 
     /** Returns whether commas separate the elements of a list in a label or a variable. A header can contain them. */
     public static boolean isCommaSeparated(ListType<?> list) {
@@ -103,20 +161,20 @@ public final class EverydaySchema {
 
     /** Reports values that cannot be expanded into filters. */
     public static void check(Values owner, ProblemList problems) {
-        for (var key : List.of(PASSWORD, HEADER)) {
+        for (var key : List.of(USERS, HEADER_LINES)) {
             if (owner.is(
                     key,
                     lines -> lines.stream().map(Map.Entry::getKey).distinct().count() < lines.size())) {
                 problems.add(owner, key, "has the same name twice; keep one entry");
             }
         }
-        if (owner.has(PASSWORD) && owner.is(PASSWORD, List::isEmpty)) {
-            problems.add(owner, PASSWORD, "is empty; remove the key or give it a value");
+        if (owner.has(USERS) && owner.is(USERS, List::isEmpty)) {
+            problems.add(owner, USERS, "is empty; remove the key or give it a value");
         }
-        if (owner.has(PASSWORD) && owner.has(LOGIN)) {
-            problems.add(owner, LOGIN, "cannot be set together with password; remove one of the two");
+        if (owner.has(USERS) && owner.has(LOGIN.key())) {
+            problems.add(owner, LOGIN.key(), "cannot be set together with password; remove one of the two");
         }
-        expand(owner, LOGIN, EverydaySchema::login, problems);
+        expand(owner, LOGIN, problems);
     }
 
     /**
@@ -125,49 +183,37 @@ public final class EverydaySchema {
      * Invalid values are skipped; they have been reported by the reader or by {@link #check}.
      */
     public static List<Values> filterEntries(Values owner) {
-        ProblemList reported = new ProblemList();
-        List<Values> entries = new ArrayList<>();
-        if (isValid(owner, FilterSchema.ALLOW)) {
-            read(owner.written(List.of(FilterSchema.ALLOW)), owner.path(), reported)
-                    .ifPresent(entries::add);
-        }
-        expand(owner, PASSWORD, (entry, users) -> putAll(entry.withObject("/auth/users"), users), reported)
-                .ifPresent(entries::add);
-        expand(owner, LOGIN, EverydaySchema::login, reported).ifPresent(entries::add);
-        expand(owner, HEADER, (entry, lines) -> putAll(entry.withObject("/headers/response/set"), lines), reported)
-                .ifPresent(entries::add);
+        List<Values> entries = new ArrayList<>(expandAll(owner, Role.ACCESS));
+        entries.addAll(expandAll(owner, Role.ORDINARY));
         owner.findWritten(FilterSchema.FILTERS).ifPresent(entries::addAll);
-        expand(
-                        owner,
-                        REDIRECT,
-                        (entry, url) -> entry.putObject("respond")
-                                .put("status", PERMANENT_REDIRECT)
-                                .put("location", url),
-                        reported)
-                .ifPresent(entries::add);
-        expand(owner, STRIP_PREFIX, (entry, on) -> entry.putObject("rewrite").put("path", "/"), reported)
-                .filter(entry -> owner.need(STRIP_PREFIX))
-                .ifPresent(entries::add);
+        entries.addAll(expandAll(owner, Role.FINAL));
         return entries;
     }
 
-    private static <T> Optional<Values> expand(
-            Values owner, Key<T> key, BiConsumer<ObjectNode, T> writer, ProblemList problems) {
-        if (!isValid(owner, key)) {
+    private static List<Values> expandAll(Values owner, Role role) {
+        return FilterSchema.KINDS.stream()
+                .filter(kind -> kind.role() == role)
+                .flatMap(kind -> kind.everyday().stream())
+                .flatMap(everyday -> expand(owner, everyday, new ProblemList()).stream())
+                .toList();
+    }
+
+    private static Optional<Values> expand(Values owner, EverydayKey everyday, ProblemList problems) {
+        Key<?> key = everyday.key();
+        if (!owner.has(key) || owner.find(key).isEmpty()) {
             return Optional.empty();
         }
-        ObjectNode entry = JsonNodeFactory.instance.objectNode();
-        writer.accept(entry, owner.need(key));
-        return read(ConfigJson.toNode(entry, owner.origin(key)), owner.path(key), problems);
+        String path = everyday.isFilterKey() ? owner.path() : owner.path(key);
+        return Optional.of(everyday.toEntry().apply(owner))
+                .filter(entry -> !entry.entries().isEmpty())
+                .flatMap(entry -> new SchemaReader(problems, (inner, siblings) -> inner.type())
+                        .read((ObjectType) FilterSchema.FILTERS.element(), entry, path));
     }
 
-    private static boolean isValid(Values owner, Key<?> key) {
-        return owner.has(key) && owner.find(key).isPresent();
-    }
-
-    private static Optional<Values> read(ConfigNode entry, String path, ProblemList problems) {
-        return new SchemaReader(problems, (key, siblings) -> key.type())
-                .read((ObjectType) FilterSchema.FILTERS.element(), entry, path);
+    private static void stripPrefix(ObjectNode entry, boolean on) {
+        if (on) {
+            entry.putObject("rewrite").put("path", "/");
+        }
     }
 
     private static void login(ObjectNode entry, Values login) {
@@ -196,34 +242,18 @@ public final class EverydaySchema {
     }
 
     private static Optional<EffectiveValue> describe(JsonNode entry, ValueOrigin origin) {
-        BiFunction<Key<?>, String, EffectiveValue> value =
-                (key, text) -> new EffectiveValue(key.name(), QuotedText.printable(text), origin);
-        return sole(entry, "allow")
-                .map(list -> value.apply(
-                        FilterSchema.ALLOW,
-                        (list.isArray() ? list.valueStream() : Stream.of(list))
-                                .map(JsonNode::asText)
-                                .toList()
-                                .toString()))
-                .or(() -> sole(entry, "auth", "users")
-                        .map(users -> value.apply(PASSWORD, lines(users, ":", user -> true))))
-                .or(() -> sole(entry, "auth", "login").map(name -> value.apply(LOGIN, name.asText())))
-                .or(() -> sole(entry, "headers", "response", "set")
-                        .map(set -> value.apply(HEADER, lines(set, ": ", "Set-Cookie"::equalsIgnoreCase))))
-                .or(() -> sole(entry, "rewrite", "path")
-                        .filter(path -> path.asText().equals("/"))
-                        .map(path -> value.apply(STRIP_PREFIX, "true")))
-                .or(() -> sole(entry, "respond")
-                        .filter(respond ->
-                                respond.size() == 2 && respond.path("status").asInt() == PERMANENT_REDIRECT)
-                        .map(respond ->
-                                value.apply(REDIRECT, respond.path("location").asText())));
+        return FilterSchema.EVERYDAY.stream()
+                .flatMap(everyday -> sole(entry, everyday.pointer())
+                        .flatMap(everyday.toText())
+                        .map(text -> new EffectiveValue(everyday.name(), QuotedText.printable(text), origin))
+                        .stream())
+                .findFirst();
     }
 
-    /** Returns the value at a path, provided that the objects along the path contain nothing else. */
-    private static Optional<JsonNode> sole(JsonNode entry, String... path) {
+    /** Returns the value at a JSON pointer, provided that the objects along the way contain nothing else. */
+    private static Optional<JsonNode> sole(JsonNode entry, String pointer) {
         Optional<JsonNode> node = Optional.of(entry);
-        for (String key : path) {
+        for (String key : pointer.substring(1).split("/", -1)) {
             node = node.filter(object -> object.size() == 1).map(object -> object.get(key));
         }
         return node;

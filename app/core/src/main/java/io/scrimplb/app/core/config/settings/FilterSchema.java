@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.config.settings;
 
+import io.scrimplb.app.core.config.settings.EverydayKey.Flag;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
@@ -30,6 +31,7 @@ import io.scrimplb.proxy.spec.StatusRange;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -155,20 +157,6 @@ public final class FilterSchema {
             ScalarTypes.BOOLEAN,
             "Whether to add a 'traceparent' header (W3C Trace Context) to requests that have none.");
 
-    static final Key<List<List<String>>> ALLOW = Key.of(
-                    "allow",
-                    ProxyNetworks.CLIENTS,
-                    "Clients that may use the application, given as addresses, networks, host names,"
-                            + " file:PATH (a list on the load balancer, with one network per line) or the preset"
-                            + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
-                            + " are closed, and with 'udp' their datagrams are dropped.")
-            .protective();
-    static final Key<List<List<String>>> DENY = Key.of(
-                    "deny",
-                    ProxyNetworks.CLIENTS,
-                    "Clients that may not use the application, even if they are listed in 'allow'. Takes the"
-                            + " same kinds of entries as 'allow'.")
-            .protective();
     private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
     static final Key<Map<String, String>> SET = Key.of(
             "set",
@@ -202,32 +190,68 @@ public final class FilterSchema {
             "Compresses text, JSON and similar content with zstd or gzip. If any filter in the list sets"
                     + " this key to false, compression is off.");
 
-    /** The filter kinds, in the order in which they run. When adding a kind, update both this list and {@link #filters}. */
-    private static final List<Key<?>> KINDS = List.of(
+    private static final FilterKind<List<List<String>>> ALLOW = FilterKind.access(
+                    Key.of(
+                            "allow",
+                            ProxyNetworks.CLIENTS,
+                            "Clients that may use the application, given as addresses, networks, host names,"
+                                    + " file:PATH (a list on the load balancer, with one network per line) or the preset"
+                                    + " 'private'. Other clients get 403. With protocol 'tcp' or 'tls' their connections"
+                                    + " are closed, and with 'udp' their datagrams are dropped."),
+                    lists -> List.of(new AllowSpec(clients(lists))),
+                    new Flag(
+                            "NETWORK",
+                            "Allows only these clients: a network such as 192.0.2.0/24, 'private', a host name or"
+                                    + " file:PATH"))
+            .withoutHttp();
+    private static final FilterKind<List<List<String>>> DENY = FilterKind.access(
+                    Key.of(
+                            "deny",
+                            ProxyNetworks.CLIENTS,
+                            "Clients that may not use the application, even if they are listed in 'allow'. Takes the"
+                                    + " same kinds of entries as 'allow'."),
+                    lists -> List.of(new DenySpec(clients(lists))),
+                    List.of())
+            .withoutHttp();
+
+    /** All kinds of filters, in the order in which those of one entry run. */
+    static final List<FilterKind<?>> KINDS = List.of(
             ALLOW,
             DENY,
-            HEADERS,
-            RATE_LIMIT,
-            AuthSchema.AUTH,
-            BODY_BYTES,
-            COMPRESS,
-            RespondSchema.RESPOND,
-            RespondSchema.REWRITE);
+            FilterKind.ordinary(HEADERS, FilterSchema::headers, List.of(EverydaySchema.HEADER)),
+            FilterKind.ordinary(RATE_LIMIT, FilterSchema::rateLimit, List.of()),
+            FilterKind.access(
+                    AuthSchema.AUTH, AuthSchema::filters, List.of(EverydaySchema.PASSWORD, EverydaySchema.LOGIN)),
+            FilterKind.ordinary(BODY_BYTES, BodyLimitFilter::new, List.of()),
+            FilterKind.ordinary(COMPRESS, on -> on ? CompressSpec.ON : CompressSpec.OFF, List.of()),
+            FilterKind.last(
+                    RespondSchema.RESPOND, (respond, when) -> RespondSchema.respond(respond), EverydaySchema.REDIRECT),
+            FilterKind.last(RespondSchema.REWRITE, RespondSchema::rewrite, EverydaySchema.STRIP_PREFIX));
 
-    /** The filter kinds that require HTTP and are therefore invalid for tcp and tls. */
+    private static final List<Key<?>> KEYS =
+            KINDS.stream().<Key<?>>map(FilterKind::key).toList();
+
+    /** The keys of the filters that require HTTP and are therefore invalid for tcp and tls. */
     public static final List<Key<?>> HTTP_KINDS = KINDS.stream()
-            .filter(kind -> !kind.matches(ALLOW.name()) && !kind.matches(DENY.name()))
+            .filter(FilterKind::needsHttp)
+            .<Key<?>>map(FilterKind::key)
+            .toList();
+
+    /** The everyday keys of all kinds, in the order of the reference page. */
+    public static final List<EverydayKey> EVERYDAY = KINDS.stream()
+            .flatMap(kind -> kind.everyday().stream())
+            .sorted(Comparator.comparing(EverydayKey::key, EverydaySchema.LISTED))
             .toList();
 
     public static final ListType<Values> FILTERS = new ListType<>(
             "filters",
             new ObjectType(
                             false,
-                            Stream.concat(Stream.of(ConditionSchema.WHEN, ConditionSchema.UNLESS), KINDS.stream())
+                            Stream.concat(Stream.of(ConditionSchema.WHEN, ConditionSchema.UNLESS), KEYS.stream())
                                     .toList())
                     .checkedBy(
                             entry -> ConditionSchema.isUnconditional(entry)
-                                            || KINDS.stream().anyMatch(entry::has)
+                                            || KEYS.stream().anyMatch(entry::has)
                                     ? Optional.empty()
                                     : Optional.of(
                                             "has a condition but no filter; put the condition and its filter in the same entry")));
@@ -237,7 +261,7 @@ public final class FilterSchema {
             new ListType<>(
                     "names of filters",
                     ScalarTypes.choice(
-                            "filter", new TreeMap<>(KINDS.stream().collect(Collectors.toMap(Key::name, Key::name))))),
+                            "filter", new TreeMap<>(KEYS.stream().collect(Collectors.toMap(Key::name, Key::name))))),
             "Inherited filters that this document turns off.");
 
     public static final Key<List<String>> REPLACE = Key.of(
@@ -255,26 +279,8 @@ public final class FilterSchema {
     /** Returns the filters defined by one entry of {@link #FILTERS}. */
     public static List<FilterSpec> filters(Values entry) {
         List<FilterSpec> filters = new ArrayList<>();
-        if (entry.has(ALLOW)) {
-            filters.add(new AllowSpec(clients(entry, ALLOW)));
-        }
-        if (entry.has(DENY)) {
-            filters.add(new DenySpec(clients(entry, DENY)));
-        }
-        entry.find(HEADERS)
-                .ifPresent(headers -> filters.add(new HeadersSpec(
-                        edit(headers, REQUEST),
-                        edit(headers, RESPONSE),
-                        headers.find(RESPONSE)
-                                .map(response -> response.need(RESPONSE_STATUS))
-                                .orElse(List.of()))));
-        entry.find(RATE_LIMIT).map(FilterSchema::rateLimit).ifPresent(filters::add);
-        entry.find(AuthSchema.AUTH).map(AuthSchema::filters).ifPresent(filters::addAll);
-        entry.find(BODY_BYTES).map(BodyLimitFilter::new).ifPresent(filters::add);
-        entry.find(COMPRESS).ifPresent(on -> filters.add(on ? CompressSpec.ON : CompressSpec.OFF));
         Condition when = ConditionSchema.when(entry);
-        entry.find(RespondSchema.RESPOND).map(RespondSchema::respond).ifPresent(filters::add);
-        entry.find(RespondSchema.REWRITE).ifPresent(rewrite -> filters.add(RespondSchema.rewrite(rewrite, when)));
+        KINDS.forEach(kind -> filters.addAll(kind.filters(entry, when)));
         if (!ConditionSchema.isUnconditional(entry)) {
             List<Condition> unless = ConditionSchema.unless(entry);
             filters.replaceAll(filter -> new ConditionalSpec(when, unless, filter));
@@ -285,7 +291,7 @@ public final class FilterSchema {
     /** Splits a valid entry of {@link #FILTERS} into its filters, each with the conditions of the entry. */
     public static List<SettingsLayer.Filter> byKind(Values entry) {
         List<SettingsLayer.Filter> filters = new ArrayList<>();
-        for (Key<?> kind : KINDS) {
+        for (Key<?> kind : KEYS) {
             if (entry.has(kind)) {
                 List<Key<?>> keys = List.of(ConditionSchema.WHEN, ConditionSchema.UNLESS, kind);
                 filters.add(SettingsLayer.Filter.of(kind.name(), entry.written(keys), filters(entry.only(keys))));
@@ -294,8 +300,8 @@ public final class FilterSchema {
         return List.copyOf(filters);
     }
 
-    private static List<String> clients(Values entry, Key<List<List<String>>> key) {
-        return entry.need(key).stream().flatMap(List::stream).distinct().toList();
+    private static List<String> clients(List<List<String>> lists) {
+        return lists.stream().flatMap(List::stream).distinct().toList();
     }
 
     /** Returns a key's type for labels and the API, in which {@code allow} and {@code deny} cannot name files. */
@@ -306,7 +312,7 @@ public final class FilterSchema {
     /** Returns the list files in one entry of {@link #FILTERS}, each with the key that names it. The entry may be invalid. */
     public static Map<Path, Key<?>> listFiles(Values entry) {
         Map<Path, Key<?>> files = new LinkedHashMap<>();
-        for (Key<List<List<String>>> key : List.of(ALLOW, DENY)) {
+        for (Key<List<List<String>>> key : List.of(ALLOW.key(), DENY.key())) {
             for (List<String> clients : entry.find(key).orElse(List.of())) {
                 if (clients.get(0).startsWith(ClientListSpec.FILE_PREFIX)) {
                     files.put(PathText.parse(clients.get(0).substring(ClientListSpec.FILE_PREFIX.length())), key);
@@ -318,12 +324,21 @@ public final class FilterSchema {
 
     /** Returns whether a filter responds to all of the application's requests, in which case it needs no port. */
     public static boolean alwaysResponds(Values application) {
-        return application.has(EverydaySchema.REDIRECT)
+        return application.has(EverydaySchema.REDIRECT.key())
                 || application.is(
                         SettingsSchema.OWN_FILTERS,
                         entries -> entries.stream()
                                 .anyMatch(entry ->
                                         entry.has(RespondSchema.RESPOND) && ConditionSchema.isUnconditional(entry)));
+    }
+
+    private static HeadersSpec headers(Values headers) {
+        return new HeadersSpec(
+                edit(headers, REQUEST),
+                edit(headers, RESPONSE),
+                headers.find(RESPONSE)
+                        .map(response -> response.need(RESPONSE_STATUS))
+                        .orElse(List.of()));
     }
 
     private static HeaderEditSpec edit(Values headers, Key<Values> message) {

@@ -45,6 +45,11 @@ public record Setting<T>(Key<T> key, Key<T> ownKey, Function<T, ?> converter, Se
         return new Setting<>(key, key.inherited(), converter, Set.of(traits));
     }
 
+    /** Returns a setting whose value in an application applies in addition to the default, instead of replacing it. */
+    static <T> Setting<T> additive(Key<T> key, Set<Trait> traits) {
+        return new Setting<>(key, key, Function.identity(), traits);
+    }
+
     /** Returns a copy whose application-level key has a different type or description. */
     Setting<T> withOwnKey(Key<T> other) {
         return new Setting<>(key, other, converter, traits);

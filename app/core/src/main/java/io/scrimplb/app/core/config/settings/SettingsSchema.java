@@ -33,16 +33,18 @@ import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The keys that can be set both on an application and in the configuration file. The values in the configuration file are the defaults for all applications.
  *
- * <p>To add a setting, add an entry to {@link #ALL}, and use its value in {@link #toSettings}.
+ * <p>To add a setting, add an entry to {@link #SETTINGS}, and use its value in {@link #toSettings}.
  */
 public final class SettingsSchema {
     /**
@@ -193,14 +195,8 @@ public final class SettingsSchema {
             FilterSchema.FILTERS,
             "Filters applied, in order, to this application's requests after the load balancer's filters.");
 
-    /** All settings, in the order of the reference page. */
-    private static final List<Setting<?>> ALL = List.of(
-            everyday(EverydaySchema.PASSWORD, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
-            everyday(EverydaySchema.LOGIN, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
-            everyday(FilterSchema.ALLOW, Trait.PROTECTIVE),
-            everyday(EverydaySchema.HEADER, Trait.NEEDS_HTTP, Trait.PROTECTIVE),
-            everyday(EverydaySchema.STRIP_PREFIX, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NO_DEFAULT),
-            everyday(EverydaySchema.REDIRECT, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NO_DEFAULT),
+    /** The settings other than the everyday keys, in the order of the reference page. */
+    private static final List<Setting<?>> SETTINGS = List.of(
             Setting.of(BalanceSchema.BALANCE, BalanceSchema::policy),
             Setting.of(BalanceSchema.STICKY, Trait.NEEDS_CONNECTIONS),
             Setting.of(CookieSchema.STICKY_COOKIE, cookie -> cookie.to(CookieSpec.class), Trait.NEEDS_CONNECTIONS),
@@ -234,6 +230,13 @@ public final class SettingsSchema {
             Setting.of(FILTERS, Trait.NEEDS_HTTP, Trait.PROTECTIVE, Trait.NOT_FOR_PARENTS)
                     .withOwnKey(OWN_FILTERS));
 
+    private static final List<Setting<?>> ALL = Stream.concat(
+                    FilterSchema.KINDS.stream()
+                            .flatMap(kind -> kind.settings().stream())
+                            .sorted(Comparator.comparing(Setting::key, EverydaySchema.LISTED)),
+                    SETTINGS.stream())
+            .toList();
+
     /** The keys of the settings as they appear in the configuration file. */
     public static final List<Key<?>> DEFAULTS = ALL.stream()
             .filter(setting -> !setting.traits().contains(Trait.NO_DEFAULT))
@@ -251,11 +254,6 @@ public final class SettingsSchema {
     private static final Values BUILT_IN = read(Mapping.empty(ValueOrigin.DEFAULT), new ProblemList());
 
     private SettingsSchema() {}
-
-    /** Like filters, these settings of an application apply in addition to the defaults instead of replacing them. */
-    private static <T> Setting<T> everyday(Key<T> key, Trait... traits) {
-        return Setting.of(key, traits).withOwnKey(key);
-    }
 
     /** Returns the names of the keys that have the given trait. */
     public static List<String> names(Trait trait) {
@@ -277,7 +275,7 @@ public final class SettingsSchema {
                                     entry.value(), setting.valueIn(values).orElseThrow())));
         }
         parsed.remove(FILTERS.name());
-        EverydaySchema.KEYS.forEach(key -> parsed.remove(key.name()));
+        FilterSchema.EVERYDAY.forEach(key -> parsed.remove(key.name()));
         return new SettingsLayer(
                 parsed,
                 EverydaySchema.filterEntries(values).stream()

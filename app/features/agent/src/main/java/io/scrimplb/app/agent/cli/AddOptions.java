@@ -12,17 +12,21 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.PasswordPrompt;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.core.config.settings.EverydayAccess;
+import io.scrimplb.app.core.config.settings.EverydayKey;
+import io.scrimplb.app.core.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.ValueType.ListType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -41,12 +45,7 @@ final class AddOptions {
 
     private final CommandContext context;
     private final Supplier<Optional<String>> container;
-    private final Supplier<List<String>> users;
-    private final Supplier<List<String>> networks;
-    private final Supplier<List<String>> headers;
-    private final BooleanSupplier stripPrefix;
-    private final Supplier<Optional<String>> redirect;
-    private final Supplier<Optional<String>> login;
+    private final Map<String, Supplier<List<String>>> everyday = new HashMap<>();
     private final BooleanSupplier compress;
     private final Supplier<List<String>> unset;
     private final BooleanSupplier spa;
@@ -57,25 +56,25 @@ final class AddOptions {
         this.context = context;
         spec.usageMessage().abbreviateSynopsis(true);
         container = CommandSpecs.option(spec, "NAME", "Uses the port inside this container", "--container");
-        users = repeatable(spec, "--password", "USER", "Requires this user's password");
-        login = CommandSpecs.option(spec, "NAME", "Requires a login with this entry of 'logins'", "--login");
-        networks = repeatable(
-                spec,
-                "--allow",
-                "NETWORK",
-                "Allows only these clients: a network such as 192.0.2.0/24, 'private', a host name or file:PATH");
-        headers = repeatable(spec, "--header", "'NAME: VALUE'", "Sets a header in all responses");
-        stripPrefix = CommandSpecs.flag(spec, "Removes the application's path from each request", "--strip-prefix");
-        redirect = CommandSpecs.option(
-                spec,
-                "URL",
-                "Redirects all requests to URL. The request's path and query are kept unless URL has a"
-                        + " path. Needs no TARGET",
-                "--redirect");
+        FilterSchema.EVERYDAY.forEach(key -> everyday.put(key.name(), option(spec, key)));
         compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
         spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
         php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
         unset = repeatable(spec, "--unset", "KEY", "Removes a key, such as password");
+    }
+
+    private static Supplier<List<String>> option(CommandSpec spec, EverydayKey key) {
+        String name = "--" + key.name();
+        EverydayKey.Flag flag = key.flag();
+        if (key.key().type() instanceof ListType<?>) {
+            return repeatable(spec, name, flag.argument(), flag.help());
+        }
+        if (flag.argument().isEmpty()) {
+            BooleanSupplier given = CommandSpecs.flag(spec, flag.help(), name);
+            return () -> given.getAsBoolean() ? List.of("true") : List.of();
+        }
+        Supplier<Optional<String>> value = CommandSpecs.option(spec, flag.argument(), flag.help(), name);
+        return () -> value.get().stream().toList();
     }
 
     private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {
@@ -89,15 +88,18 @@ final class AddOptions {
         return () -> CommandSpecs.<List<String>>value(option).orElse(List.of());
     }
 
+    /** Returns the values of the flag of an everyday key. */
+    private List<String> given(String key) {
+        return Objects.requireNonNull(everyday.get(key)).get();
+    }
+
     boolean changesAccess() {
-        return !users.get().isEmpty()
-                || !networks.get().isEmpty()
-                || login.get().isPresent()
-                || unset.get().stream().anyMatch(EverydayAccess.KEYS::contains);
+        return EverydayAccess.KEYS.stream()
+                .anyMatch(key -> !given(key).isEmpty() || unset.get().contains(key));
     }
 
     boolean redirects() {
-        return redirect.get().isPresent();
+        return !given("redirect").isEmpty();
     }
 
     /**
@@ -129,37 +131,37 @@ final class AddOptions {
 
     /** Describes each list to which the options have added, after {@link #apply}. */
     List<String> resultingLists(KeyChanges keys) {
-        return Map.of("allow", networks, "password", users, "header", headers).entrySet().stream()
-                .filter(option -> !option.getValue().get().isEmpty())
-                .map(option -> option.getKey() + " now lists " + String.join(", ", keys.entries(option.getKey())))
+        return FilterSchema.EVERYDAY.stream()
+                .filter(list -> list.key().type() instanceof ListType<?>
+                        && !given(list.name()).isEmpty())
+                .map(list -> list.name() + " now lists " + String.join(", ", keys.entries(list.name())))
                 .sorted()
                 .toList();
     }
 
     private void applyEverydayFlags(KeyChanges keys) throws IOException {
-        if (!networks.get().isEmpty()) {
-            keys.addAllowed(networks.get().stream()
-                    .flatMap(value -> Stream.of(value.split(",", -1)))
-                    .map(String::strip)
-                    .toList());
+        for (EverydayKey key : FilterSchema.EVERYDAY) {
+            if (key.isFilterKey() && !given(key.name()).isEmpty()) {
+                keys.setFilterKey(key, given(key.name()));
+            }
         }
-        for (String header : headers.get()) {
+        for (String header : given("header")) {
             String[] parts = header.split(":", 2);
             if (parts.length < 2) {
                 throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
             }
             keys.setHeader(parts[0].strip(), parts[1].strip());
         }
-        if (stripPrefix.getAsBoolean()) {
+        if (!given("strip-prefix").isEmpty()) {
             keys.setStripPrefix();
         }
         if (compress.getAsBoolean()) {
             keys.set("compress", BooleanNode.TRUE);
         }
-        redirect.get().ifPresent(keys::setRedirect);
-        login.get().ifPresent(keys::setLogin);
+        given("redirect").forEach(keys::setRedirect);
+        given("login").forEach(keys::setLogin);
         // Prompt for passwords last, so that errors in other options are reported before the user types anything.
-        for (String user : users.get()) {
+        for (String user : given("password")) {
             if (user.contains(":")) {
                 throw usage("--password takes only the name of the user; you will be prompted for the password");
             }

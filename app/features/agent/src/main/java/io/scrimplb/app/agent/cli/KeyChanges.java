@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.core.config.settings.EverydayKey;
 import io.scrimplb.app.core.config.settings.EverydaySchema;
+import io.scrimplb.app.core.config.settings.FilterSchema;
+import io.scrimplb.app.model.schema.ValueType.ListType;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -18,21 +20,6 @@ import java.util.stream.Stream;
  */
 final class KeyChanges {
     private static final String FILTERS = "filters";
-
-    /** Where an entry of {@code filters} has the value of each everyday key. */
-    private static final Map<String, String> IN_FILTER = Map.of(
-            "allow",
-            "/allow",
-            "password",
-            "/auth/users",
-            "login",
-            "/auth/login",
-            "header",
-            "/headers/response/set",
-            "strip-prefix",
-            "/rewrite",
-            "redirect",
-            "/respond");
 
     private final JsonNode before;
     private final ObjectNode keys;
@@ -76,22 +63,32 @@ final class KeyChanges {
         removeFilters(entry -> entry.size() == 1 && entry.has("respond"));
     }
 
-    void addAllowed(List<String> networks) {
-        ObjectNode owner = filterFor("allow").orElse(keys);
-        List<String> all = Stream.concat(texts(owner.path("allow")), networks.stream())
-                .distinct()
-                .toList();
-        all.forEach(owner.putArray("allow")::add);
+    /** Sets a key that is also that of its filter. If the key is a list, adds the comma-separated values to it. */
+    void setFilterKey(EverydayKey everyday, List<String> values) {
+        String key = everyday.name();
+        ObjectNode owner = filterFor(key).orElse(keys);
+        if (everyday.key().type() instanceof ListType<?>) {
+            Stream<String> added = values.stream()
+                    .flatMap(value -> Stream.of(value.split(",", -1)))
+                    .map(String::strip);
+            List<String> all =
+                    Stream.concat(texts(owner.path(key)), added).distinct().toList();
+            all.forEach(owner.putArray(key)::add);
+        } else if (everyday.flag().argument().isEmpty()) {
+            owner.put(key, true);
+        } else {
+            owner.put(key, values.get(0));
+        }
     }
 
-    /** Returns the networks of {@code allow}, the users of {@code password} or the names of {@code header}. */
+    /** Returns the elements of a list. For {@code password} and {@code header}, returns only the names. */
     List<String> entries(String key) {
         JsonNode value =
-                filterFor(key).map(entry -> entry.at(IN_FILTER.get(key))).orElse(keys.path(key));
+                filterFor(key).map(entry -> entry.at(everyday(key).pointer())).orElse(keys.path(key));
         return value.isObject()
                 ? value.propertyStream().map(Map.Entry::getKey).toList()
                 : texts(value)
-                        .map(line -> key.equals("allow") ? line : line.split(":", 2)[0])
+                        .map(line -> everyday(key).isFilterKey() ? line : line.split(":", 2)[0])
                         .toList();
     }
 
@@ -133,7 +130,7 @@ final class KeyChanges {
     private void setLine(String key, String name, String separator, String value, Predicate<String> isSameName) {
         Optional<ObjectNode> filter = filterFor(key);
         if (filter.isPresent()) {
-            ObjectNode values = filter.get().withObject(IN_FILTER.get(key));
+            ObjectNode values = filter.get().withObject(everyday(key).pointer());
             values.properties()
                     .removeIf(old ->
                             isSameName.test(old.getKey()) && !old.getKey().equals(name));
@@ -151,7 +148,7 @@ final class KeyChanges {
 
     /** Returns the filter that does the job of an absent key. Only a login or a password may have exceptions. */
     private Optional<ObjectNode> filterFor(String key) {
-        String pointer = Objects.requireNonNull(IN_FILTER.get(key));
+        String pointer = everyday(key).pointer();
         return keys.path(FILTERS)
                 .valueStream()
                 .filter(entry -> !keys.has(key) && !entry.at(pointer).isMissingNode() && !entry.has("when"))
@@ -160,6 +157,13 @@ final class KeyChanges {
                         !(key.equals("header") && entry.at("/headers/response").has("status")))
                 .map(ObjectNode.class::cast)
                 .findFirst();
+    }
+
+    private static EverydayKey everyday(String name) {
+        return FilterSchema.EVERYDAY.stream()
+                .filter(key -> key.name().equals(name))
+                .findFirst()
+                .orElseThrow();
     }
 
     private boolean removeFilters(Predicate<JsonNode> unwanted) {

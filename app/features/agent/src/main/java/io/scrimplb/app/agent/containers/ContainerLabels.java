@@ -17,7 +17,9 @@ import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -66,12 +68,18 @@ record ContainerLabels(
                     .flatMap(domain -> application.paths().stream().map(domain::concat))
                     .collect(Collectors.joining(", "));
             String limits = settings.filters().stream()
-                    .filter(filter -> filter instanceof AllowSpec || filter instanceof AuthSpec)
-                    .map(filter -> filter instanceof AllowSpec allow
-                            ? "only from " + String.join(", ", allow.networks())
-                            : "only after a login")
+                    .flatMap(filter -> limit(filter).stream())
                     .collect(Collectors.joining("; "));
             return routes + " (" + (limits.isEmpty() ? "open to everybody" : limits) + ")";
+        }
+
+        private static Optional<String> limit(FilterSpec filter) {
+            if (filter instanceof AllowSpec allow) {
+                return Optional.of("only from " + String.join(", ", allow.networks()));
+            }
+            return filter instanceof AccessSpec access && access.refusesByDefault()
+                    ? Optional.of(access instanceof AuthSpec ? "only after a login" : "only with " + access.summary())
+                    : Optional.empty();
         }
     }
 

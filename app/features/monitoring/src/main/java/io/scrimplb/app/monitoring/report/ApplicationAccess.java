@@ -9,30 +9,30 @@ import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.planner.EndpointStatus;
 import io.scrimplb.app.routing.planner.ListenPort;
-import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.AccessSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
  * Derives an application's URLs and access restrictions from the configuration, for display in the overview. Immutable.
  */
 final class ApplicationAccess {
-    /** The kinds of protection, in the order in which they are listed. */
-    private static final List<String> KINDS =
+    /** The order in which the kinds of protection are listed. Any others come first. */
+    private static final List<String> ORDER =
             List.of("password", "login", "client-certificate", "allow", "deny", "rate-limit");
 
     private static final int MAX_MACHINES = 100;
@@ -123,7 +123,7 @@ final class ApplicationAccess {
     }
 
     private static Restrictions protection(List<FilterSpec> filters, List<String> hosts) {
-        Set<String> some = new HashSet<>();
+        Set<String> some = new TreeSet<>();
         Map<String, Set<String>> wholeHosts = new HashMap<>();
         for (FilterSpec filter : filters) {
             String kind = kind(filter.unconditional());
@@ -135,7 +135,8 @@ final class ApplicationAccess {
                 }
             }
         }
-        List<String> kinds = KINDS.stream().filter(some::contains).toList();
+        List<String> kinds =
+                some.stream().sorted(Comparator.comparingInt(ORDER::indexOf)).toList();
         return new Restrictions(
                 kinds,
                 kinds.stream()
@@ -155,12 +156,9 @@ final class ApplicationAccess {
         if (filter instanceof AuthSpec auth) {
             return auth.login().isEmpty() ? "password" : "login";
         }
-        if (filter instanceof ClientCertificateSpec) {
-            return "client-certificate";
-        }
         if (filter instanceof RateLimitSpec) {
             return "rate-limit";
         }
-        return filter instanceof AllowSpec ? "allow" : filter instanceof DenySpec ? "deny" : "";
+        return filter instanceof AccessSpec access ? access.name() : "";
     }
 }
