@@ -25,8 +25,9 @@ public record SettingsDocument(
      * respond} and {@code rewrite} filters go in front instead, because the first match wins.
      */
     SettingsLayer over(SettingsLayer lower) {
-        SettingsLayer first = layer.withFilters(
-                filter -> RespondSchema.RESPOND.matches(filter.kind()) || RespondSchema.REWRITE.matches(filter.kind()));
+        SettingsLayer first = layer.withFilters(filter -> FilterSchema.KINDS.stream()
+                .anyMatch(kind ->
+                        kind.role() == FilterKind.Role.FINAL && kind.key().matches(filter.kind())));
         return layer.over(withReplacements(withoutRemoved(lower)).over(first));
     }
 
