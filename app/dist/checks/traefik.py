@@ -1,4 +1,4 @@
-"""The application and the client of traefik.sh. Usage: traefik.py serve | (ready | closed | record) ADDRESS"""
+"""The application and the client of traefik.sh. Usage: traefik.py serve | (ready | closed | record) ADDRESS | reach ADDRESS..."""
 
 import base64
 import gzip
@@ -104,11 +104,24 @@ def ask(address, request, headers):
     return response.status, [line.split(", charset=")[0] for line in lines if line.startswith(kept)]
 
 
-def main(mode, address=None):
+def reach(addresses):
+    """Prints the sites of traefik-private.yaml that any address serves. The statuses go to standard error."""
+    for site in ("labelled", "unlabelled", "home", "both", "unlabelled-both", "anywhere"):
+        statuses = [ask(address, f"GET https {site} /", {})[0] for address in addresses]
+        print(site, *statuses, file=sys.stderr)
+        if 200 in statuses:
+            print(site, end=" ")
+        elif not {403, 404}.issuperset(statuses):
+            sys.exit("neither served nor refused")
+
+
+def main(mode, *addresses):
     if mode == "serve":
         http.server.ThreadingHTTPServer(("", 80), Echo).serve_forever()
+    if mode == "reach":
+        return reach(addresses)
     for expected, request, headers in CASES:
-        status, lines = ask(address, request, headers)
+        status, lines = ask(addresses[0], request, headers)
         print(f"> {request} {headers}", status, *lines, sep="\n")
         if (mode == "ready" and status != expected) or (mode == "closed" and status == 200):
             sys.exit("unexpected status")
