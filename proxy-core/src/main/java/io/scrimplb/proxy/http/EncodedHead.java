@@ -11,13 +11,22 @@ public final class EncodedHead {
     private final byte[] bytes;
 
     /**
-     * Validates and encodes a head.
+     * Validates and encodes a head. It has {@code X-Scrimp-Error} if the status is 400 or more.
      *
      * @param contentLength the body size in bytes, or -1 if unknown
      * @throws IllegalArgumentException if the status is not between 200 and 999, or if the headers would be invalid
      *     for a {@link LocalReply}
      */
     public EncodedHead(int status, List<HttpHeader> headers, long contentLength) {
+        this(status, headers, contentLength, LocalReply.errorLine(status, null));
+    }
+
+    /** Encodes a head that an application has written, such as a PHP script. Its errors are not marked as ours. */
+    public static EncodedHead ofApplication(int status, List<HttpHeader> headers, long contentLength) {
+        return new EncodedHead(status, headers, contentLength, "");
+    }
+
+    private EncodedHead(int status, List<HttpHeader> headers, long contentLength, String errorLine) {
         // Like any other application, a PHP script may use a nonstandard status above 599.
         LocalReply.check(status, 999, headers);
         StringBuilder text = new StringBuilder(256).append("HTTP/1.1 ").append(LocalReply.statusText(status));
@@ -30,7 +39,7 @@ public final class EncodedHead {
         this.status = status;
 
         this.contentLength = contentLength;
-        this.bytes = text.append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
+        this.bytes = text.append(errorLine).append("\r\n\r\n").toString().getBytes(StandardCharsets.ISO_8859_1);
     }
 
     public int status() {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * so it can be stored in a constant. The body is omitted for HEAD requests and for status 204, 205 and 304.
  *
  * @param status 200 to 599
- * @param cause the error reported in {@code X-Scrimp-Error}, the counters and the access log; null if the reply is not
- *     an error
+ * @param cause the error reported in {@code X-Scrimp-Error}, the counters and the access log; null if nothing
+ *     has failed. A status of 400 or more has that header even then
  * @param message one sentence for the end user, which must not quote the request; markup is escaped
  * @param headers the headers, excluding those managed by the proxy: {@code Content-Length}, hop-by-hop headers, {@code
  *     X-Request-Id} and {@code X-Scrimp-Error}
@@ -153,12 +153,12 @@ public record LocalReply(
         };
     }
 
-    /** Returns a non-error reply with no headers and an empty body. */
+    /** Returns a reply with no cause, no headers and an empty body. */
     public static LocalReply of(int status) {
         return new LocalReply(status, null, "", List.of(), ByteBuffer.allocate(0));
     }
 
-    /** Returns a non-error reply with a UTF-8 text body. */
+    /** Returns a reply with no cause and a UTF-8 text body. */
     public static LocalReply of(int status, String contentType, String text) {
         return new LocalReply(
                 status,
@@ -248,9 +248,7 @@ public record LocalReply(
             head.append("\r\nCache-Control: no-store");
         }
         head.append("\r\nX-Request-Id: ").append(requestId);
-        if (cause != null) {
-            head.append("\r\nX-Scrimp-Error: ").append(cause.label());
-        }
+        head.append(errorLine(status, cause));
         head.append(keepAlive ? "\r\nConnection: keep-alive" : "\r\nConnection: close")
                 .append("\r\n\r\n");
         byte[] before = head.toString().getBytes(StandardCharsets.ISO_8859_1);
@@ -260,6 +258,18 @@ public record LocalReply(
         byte[] whole = Arrays.copyOf(before, before.length + length);
         body.get(body.position(), whole, before.length, length);
         return whole;
+    }
+
+    /**
+     * Returns the header that marks an error as ours, with the preceding line break. Without a cause, its value follows
+     * from the status alone, so that a hidden file looks like a missing one.
+     */
+    static String errorLine(int status, @Nullable ErrorCause cause) {
+        if (cause == null && status < 400) {
+            return "";
+        }
+        String ofStatus = status == 404 ? "not-found" : "refused";
+        return "\r\nX-Scrimp-Error: " + (cause == null ? ofStatus : cause.label());
     }
 
     private String jsonBody(String error, String requestId) {

@@ -5,6 +5,7 @@ import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.exchange.LoopCall;
+import io.scrimplb.proxy.http.EncodedHead;
 import io.scrimplb.proxy.http.LocalReply;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -167,7 +168,7 @@ final class ScriptResponse {
             redirect.serve(target.get(), head.headersForFile());
         } else if (!head.asksForSendfile() || !body.isEmpty()) {
             try {
-                call.sendHead(head.status(), head.headersForClient(), head.contentLength());
+                call.sendHead(EncodedHead.ofApplication(head.status(), head.headersForClient(), head.contentLength()));
                 headSent = true;
             } catch (IllegalArgumentException invalid) {
                 php.log(describe(invalid));
