@@ -135,6 +135,29 @@ class ContainerProtectionIT {
         assertThat(problems(balancer)).doesNotContain("password");
     }
 
+    @Test
+    void aBackendNamesTheCommandThatGivesItsContainerAnotherUser() throws Exception {
+        up("shop", FIRST, DOMAIN, PASSWORD);
+        Site.Balancer balancer = site.balancer(this::configure);
+        Path backendFile = site.backendFile(config -> watchEngine(config.put("cluster-secret", ContainersIT.SECRET)
+                .put("admin-address", "127.0.0.1:" + Ports.any())
+                .putObject("backend-config")));
+        rig.scrimp("backend", "-c", backendFile.toString()).start();
+        awaitStatus("/", 401);
+
+        Scrimp refused = rig.scrimp("add", "shop-web", "--password", "bob", "-c", backendFile.toString())
+                .start();
+
+        assertThat(refused.awaitExit()).isNotZero();
+        String message = String.join(" ", refused.stderr());
+        assertThat(message).endsWith("on a load balancer that serves it: scrimp add shop-web --password bob");
+        String arguments = message.replaceFirst(".*: scrimp ", "") + " -c " + balancer.file();
+        Scrimp add = rig.scrimp(arguments.split(" ")).start();
+        add.say("open sesame");
+        assertThat(add.awaitExit()).as(add::report).isZero();
+        assertThat(statusAs("bob:open sesame")).contains(" 200 ");
+    }
+
     private String statusAs(String login) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), listenPort)) {
             socket.setSoTimeout((int) PATIENCE.toMillis());

@@ -15,6 +15,7 @@ import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.store.credentials.AccessControl;
 import io.scrimplb.app.core.store.credentials.IssuedCredential;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Claims;
@@ -277,9 +278,7 @@ public final class CredentialResources {
         if (ordering.email().isEmpty() || ordering.authorityHost().isPresent()) {
             return "";
         }
-        String email = ordering.email().get();
-        boolean safeInShell = email.matches("[\\w@.+-]+");
-        return " --acme " + (safeInShell ? email : "'" + email.replace("'", "'\\''") + "'");
+        return " --acme " + QuotedText.forShell(ordering.email().get());
     }
 
     /** Names the settings of this load balancer's file that decide who is served, and which a new one lacks. */

@@ -26,6 +26,11 @@ public final class QuotedText {
         return printable(text.substring(0, splitsSurrogate ? MAX_CHARACTERS - 1 : MAX_CHARACTERS)) + "…";
     }
 
+    /** Returns the text as one word of a shell command. */
+    public static String forShell(String text) {
+        return text.matches("[\\w@:/.+-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
+
     /**
      * Returns the text as a single line, without truncating it. Characters that could control the terminal or change
      * the text direction are replaced with question marks.

@@ -96,6 +96,16 @@ final class AddOptions {
                 || unset.get().stream().anyMatch(EverydayAccess.KEYS::contains);
     }
 
+    /** Returns the options that {@link #changesAccess change access}, for a shell. */
+    String accessOptions() {
+        StringBuilder text = new StringBuilder();
+        unset.get().forEach(key -> text.append(" --unset ").append(QuotedText.forShell(key)));
+        users.get().forEach(user -> text.append(" --password ").append(QuotedText.forShell(user)));
+        login.get().ifPresent(name -> text.append(" --login ").append(QuotedText.forShell(name)));
+        networks.get().forEach(network -> text.append(" --allow ").append(QuotedText.forShell(network)));
+        return text.toString();
+    }
+
     boolean redirects() {
         return redirect.get().isPresent();
     }

@@ -119,7 +119,12 @@ public record ApplicationCommands(CommandContext context) {
         EverydayAccess access = api.find(EffectiveConfigResources.PATH + "/" + encoded + "/access")
                 .map(json -> ProcessApi.bind(json, EverydayAccess.class))
                 .orElse(null);
-        int status = send(process, "GET", path(name), "").status();
+        AdminClient.Reply file = send(process, "GET", path(name), "");
+        int status = file.status();
+        if (access == null && status == CONFLICT) {
+            throw new CommandFailure(name + " was not changed: " + file.text()
+                    + ". Or run this on a load balancer that serves it: scrimp add " + name + options.accessOptions());
+        }
         if (access == null || (status != CONFLICT && status != NOT_FOUND && !access.isOverridden())) {
             return false;
         }
