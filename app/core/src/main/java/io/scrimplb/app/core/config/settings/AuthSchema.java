@@ -2,8 +2,12 @@ package io.scrimplb.app.core.config.settings;
 
 import io.scrimplb.app.core.config.file.PemTypes;
 import io.scrimplb.app.model.application.AuthSpec;
+import io.scrimplb.app.model.application.SettingsLayer;
 import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;
@@ -15,6 +19,7 @@ import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -181,6 +186,19 @@ public final class AuthSchema {
             filters.add(toSpec(auth));
         }
         return filters;
+    }
+
+    /** Returns an unconditional {@code auth} filter with the keys of two others, of which {@code upper} wins. */
+    static SettingsLayer.Filter merged(SettingsLayer.Filter lower, SettingsLayer.Filter upper) {
+        Map<String, ConfigNode.Entry> keys = new LinkedHashMap<>();
+        for (SettingsLayer.Filter filter : List.of(lower, upper)) {
+            keys.putAll(filter.written().find(AUTH, Mapping.class).orElseThrow().entries());
+        }
+        ValueOrigin origin = upper.written().origin();
+        Mapping entry = Mapping.of(origin, Map.of(AUTH.name(), new Mapping(origin, keys)));
+        Mapping settings =
+                Mapping.of(origin, Map.of(SettingsLayer.FILTERS, new ConfigNode.Sequence(origin, List.of(entry))));
+        return SettingsSchema.toLayer(settings).entries().get(0).get(0);
     }
 
     private static FilterSpec toSpec(Values auth) {

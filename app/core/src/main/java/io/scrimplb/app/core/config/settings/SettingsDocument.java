@@ -27,11 +27,38 @@ public record SettingsDocument(
     SettingsLayer over(SettingsLayer lower) {
         SettingsLayer first = layer.withFilters(
                 filter -> RespondSchema.RESPOND.matches(filter.kind()) || RespondSchema.REWRITE.matches(filter.kind()));
-        return layer.over(withReplacements(withoutRemoved(lower)).over(first));
+        SettingsLayer inherited = withoutRemoved(lower);
+        SettingsLayer own = withPasswordOptionsOf(inherited);
+        return own.over(withReplacements(inherited, own).over(first));
+    }
+
+    /** Returns this document's layer. A list of users keeps the options of the list that it replaces, such as the realm. */
+    private SettingsLayer withPasswordOptionsOf(SettingsLayer lower) {
+        return lower.entries().stream()
+                .flatMap(List::stream)
+                .filter(filter -> isReplaced(filter) && hasUsers(filter))
+                .findFirst()
+                .map(old -> new SettingsLayer(
+                        layer.values(),
+                        layer.entries().stream()
+                                .map(entry -> withOptionsOf(old, entry))
+                                .toList()))
+                .orElse(layer);
+    }
+
+    private static List<SettingsLayer.Filter> withOptionsOf(
+            SettingsLayer.Filter old, List<SettingsLayer.Filter> entry) {
+        return entry.stream()
+                .map(filter -> hasUsers(filter) ? AuthSchema.merged(old, filter) : filter)
+                .toList();
+    }
+
+    private static boolean hasUsers(SettingsLayer.Filter filter) {
+        return EverydayAccess.keyOf(filter).equals("password");
     }
 
     /** A replacement takes the same position, so that a password still comes before a redirect, for example. */
-    private SettingsLayer withReplacements(SettingsLayer lower) {
+    private SettingsLayer withReplacements(SettingsLayer lower, SettingsLayer own) {
         if (replaced.isEmpty()) {
             return lower;
         }
@@ -40,7 +67,7 @@ public record SettingsDocument(
         for (SettingsLayer.Filter filter :
                 lower.entries().stream().flatMap(List::stream).toList()) {
             if (isReplaced(filter)) {
-                layer.withFilters(own -> own.kind().equals(filter.kind())).entries().stream()
+                own.withFilters(other -> other.kind().equals(filter.kind())).entries().stream()
                         .filter(placed::add)
                         .forEach(entries::add);
             } else {
