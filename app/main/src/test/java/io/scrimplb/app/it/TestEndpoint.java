@@ -49,7 +49,11 @@ final class TestEndpoint implements AutoCloseable {
     }
 
     static TestEndpoint at(InetSocketAddress address, Application application) throws IOException {
-        ServerSocket server = new ServerSocket();
+        return at(new ServerSocket(), address, application);
+    }
+
+    /** @param server a socket that is not bound yet, such as one for TLS */
+    static TestEndpoint at(ServerSocket server, InetSocketAddress address, Application application) throws IOException {
         server.setReuseAddress(true);
         server.bind(address, 4096);
         TestEndpoint origin = new TestEndpoint(server, application);

@@ -158,16 +158,19 @@ final class Guards {
 
     /**
      * Returns whether the candidate is the present word of a source that set the guard. Under the same name, an
-     * equal time is enough, because filters can also change through a variable or an included file.
+     * equal time is enough, because filters can also change through a variable or an included file. A container's labels
+     * cannot change, so if it has lost all its filters, a setting such as {@code docker.constraint} has gone missing.
      */
     private static boolean isOwnSource(Entry entry, Candidate candidate) {
         Definition definition = candidate.definition();
-        boolean sameName = entry.application.equals(candidate.name());
+        boolean isBareContainer = candidate.application().isContainer()
+                && candidate.application().options().settings().accessHashes().isEmpty();
+        boolean mayBeEdited = entry.application.equals(candidate.name()) && !isBareContainer;
         return !definition.source().isAbsent()
                 && entry.protections.stream()
                         .anyMatch(protection -> protection.layer() == Layer.DEFINITION
                                 && (protection.timeMillis() < definition.timeMillis()
-                                        || (sameName && protection.timeMillis() == definition.timeMillis()))
+                                        || (mayBeEdited && protection.timeMillis() == definition.timeMillis()))
                                 && protection.source().equals(definition.identity()));
     }
 
