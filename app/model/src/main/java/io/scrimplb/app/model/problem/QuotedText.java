@@ -19,4 +19,9 @@ public final class QuotedText {
     public static String line(String text) {
         return UntrustedText.printable(UntrustedText.shorten(text, MAX_CHARACTERS));
     }
+
+    /** Returns the text as one word of a shell command. */
+    public static String forShell(String text) {
+        return text.matches("[\\w@:/.+-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
+    }
 }
