@@ -1,4 +1,4 @@
-/** I/O support shared by all modules: JSON, HTTP requests, IP addresses and error messages. */
+/** I/O support shared by all modules: JSON, HTTP requests, IP addresses, hashes and error messages. */
 @NullMarked
 package io.scrimplb.io;
 

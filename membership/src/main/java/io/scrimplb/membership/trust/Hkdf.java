@@ -1,14 +1,12 @@
 package io.scrimplb.membership.trust;
 
+import io.scrimplb.io.Sha256;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.util.Arrays;
 import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /** HKDF with HMAC-SHA-256 (RFC 5869). The JDK has it only from version 25 on. Stateless. */
 final class Hkdf {
-    private static final String HMAC = "HmacSHA256";
     private static final int HASH_BYTES = 32;
     /** RFC 5869, 2.3: at most 255 blocks. */
     private static final int MAX_BYTES = 255 * HASH_BYTES;
@@ -27,7 +25,7 @@ final class Hkdf {
         if (bytes < 1 || bytes > MAX_BYTES) {
             throw new IllegalArgumentException(bytes + " bytes are not between 1 and " + MAX_BYTES);
         }
-        Mac mac = hmac(hmac(salt).doFinal(input));
+        Mac mac = Sha256.hmac(Sha256.hmac(salt).doFinal(input));
         byte[] output = new byte[bytes];
         byte[] block = {};
         int done = 0;
@@ -46,15 +44,5 @@ final class Hkdf {
 
     static byte[] derive(String salt, byte[] input, String info, int bytes) {
         return derive(salt.getBytes(StandardCharsets.US_ASCII), input, info.getBytes(StandardCharsets.US_ASCII), bytes);
-    }
-
-    private static Mac hmac(byte[] key) {
-        try {
-            Mac mac = Mac.getInstance(HMAC);
-            mac.init(new SecretKeySpec(key, HMAC));
-            return mac;
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK does not support " + HMAC, e);
-        }
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.trust;
 
+import io.scrimplb.io.Sha256;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.AlgorithmParameters;
@@ -7,7 +8,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.MessageDigest;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
@@ -197,11 +197,7 @@ public final class P256 {
 
     /** Returns the SHA-256 hash of the key's SubjectPublicKeyInfo. */
     static byte[] fingerprint(PublicKey key) {
-        try {
-            return MessageDigest.getInstance("SHA-256").digest(key.getEncoded());
-        } catch (GeneralSecurityException e) {
-            throw unavailable(e);
-        }
+        return Sha256.hash(key.getEncoded());
     }
 
     /** Evaluates the right-hand side of the curve equation y² = x³ + ax + b (mod p). */

@@ -1,6 +1,7 @@
 package io.scrimplb.seed.provider;
 
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.seed.ProviderConfig;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedConfigException;
@@ -22,10 +23,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -96,7 +94,7 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
         } catch (IOException e) {
             throw failure("cannot be read", e);
         }
-        return SeedSnapshot.parse(content, new SeedVersion.Tagged(digest(content)), location());
+        return SeedSnapshot.parse(content, new SeedVersion.Tagged(Sha256.hex(content)), location());
     }
 
     @Override
@@ -137,7 +135,7 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
 
     private static SeedVersion current(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return new SeedVersion.Tagged(digest(in.readNBytes(SeedSet.MAX_BYTES + 1)));
+            return new SeedVersion.Tagged(Sha256.hex(in.readNBytes(SeedSet.MAX_BYTES + 1)));
         } catch (NoSuchFileException e) {
             return new SeedVersion.Absent();
         }
@@ -158,13 +156,5 @@ final class FileSeedProvider implements SeedProvider, SeedStore {
                 ? "permission denied; allow this user to read and write the file and its folder"
                 : IoErrorText.text(e);
         return new SeedException(location() + " " + what + ": " + why, e);
-    }
-
-    private static String digest(byte[] content) {
-        try {
-            return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(content));
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this JDK does not support SHA-256", e);
-        }
     }
 }

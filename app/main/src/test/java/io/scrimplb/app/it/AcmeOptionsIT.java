@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.order.Pebble;
 import io.scrimplb.app.core.certificates.CertificateChains;
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.testing.Part;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -222,7 +222,7 @@ class AcmeOptionsIT {
                 "--disable-background-networking",
                 "--user-data-dir=" + Files.createTempDirectory(directory, "chromium"),
                 "--origin-to-force-quic-on=*",
-                "--ignore-certificate-errors-spki-list=" + Base64.getEncoder().encodeToString(JdkCrypto.sha256(key)),
+                "--ignore-certificate-errors-spki-list=" + Base64.getEncoder().encodeToString(Sha256.hash(key)),
                 "--dump-dom",
                 "https://" + host + "/");
         assertThat(page).contains(">shop<");

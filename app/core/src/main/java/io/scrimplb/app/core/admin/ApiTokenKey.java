@@ -1,17 +1,13 @@
 package io.scrimplb.app.core.admin;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.Optional;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Signs and verifies admin API tokens. All members that have the cluster secret derive the same key, so they can verify
@@ -30,22 +26,20 @@ public final class ApiTokenKey {
      */
     static final int MAX_CHARS = 4_000;
 
-    private static final String HMAC = "HmacSHA256";
     private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
-    private final SecretKeySpec key;
+    private final byte[] key;
 
     private final String authority;
 
-    private ApiTokenKey(SecretKeySpec key, String authority) {
+    private ApiTokenKey(byte[] key, String authority) {
         this.authority = authority;
         this.key = key;
     }
 
     /** Derives the key from the cluster secret. This takes up to half a second for a human-chosen secret. */
     public static ApiTokenKey of(ClusterSecret secret) {
-        return new ApiTokenKey(
-                new SecretKeySpec(secret.deriveKey("tokens for the admin API"), HMAC), secret.fingerprint());
+        return new ApiTokenKey(secret.deriveKey("tokens for the admin API"), secret.fingerprint());
     }
 
     /**
@@ -91,17 +85,11 @@ public final class ApiTokenKey {
      * hash.
      */
     CredentialRef credentialOf(String text) {
-        return new CredentialRef(HexFormat.of().formatHex(JdkCrypto.sha256(bytes(text)), 0, 16), authority);
+        return new CredentialRef(Sha256.hex(bytes(text)).substring(0, 32), authority);
     }
 
     private String mac(String content) {
-        try {
-            Mac mac = Mac.getInstance(HMAC);
-            mac.init(key);
-            return BASE64.encodeToString(mac.doFinal(bytes(content)));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this JDK has no " + HMAC, e);
-        }
+        return BASE64.encodeToString(Sha256.hmac(key).doFinal(bytes(content)));
     }
 
     private static byte[] bytes(String text) {

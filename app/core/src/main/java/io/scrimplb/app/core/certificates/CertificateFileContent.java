@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.certificates;
 
 import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.io.IOException;
 import java.io.InputStream;
@@ -68,7 +69,7 @@ public final class CertificateFileContent {
 
     /** Returns a hash of both files, which is used to detect changes. */
     String fingerprint() {
-        return JdkCrypto.hex(JdkCrypto.sha256(JdkCrypto.sha256(chain), key));
+        return Sha256.hex(Sha256.hash(chain), key);
     }
 
     public Usable parse() throws CertificateFileException {

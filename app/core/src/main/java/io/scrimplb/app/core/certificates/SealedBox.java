@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.certificates;
 
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.P256;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -103,8 +104,8 @@ public final class SealedBox {
         agreement.init(own.getPrivate());
         agreement.doPhase(other, true);
         byte[] counter = {0, 0, 0, 1};
-        byte[] key = JdkCrypto.sha256(
-                counter, agreement.generateSecret(), SUITE.getBytes(StandardCharsets.US_ASCII), from, to);
+        byte[] key =
+                Sha256.hash(counter, agreement.generateSecret(), SUITE.getBytes(StandardCharsets.US_ASCII), from, to);
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
         cipher.init(mode, new SecretKeySpec(key, "AES"), new GCMParameterSpec(TAG_BITS, new byte[IV_BYTES]));
         cipher.updateAAD(context.getBytes(StandardCharsets.UTF_8));

@@ -1,10 +1,10 @@
 package io.scrimplb.app.core.cluster;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.SeedSourceConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Membership;
@@ -20,9 +20,9 @@ import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.provider.SeedProviders;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +100,7 @@ public final class ClusterSetup {
      */
     public static EndpointTokens endpointTokens(ClusterConfig config) {
         return config.secret()
-                .map(secret -> new EndpointTokens(JdkCrypto.hex(secret.deriveKey("endpoints in cookies"))))
+                .map(secret -> new EndpointTokens(HexFormat.of().formatHex(secret.deriveKey("endpoints in cookies"))))
                 .orElse(EndpointTokens.OPEN);
     }
 
@@ -117,8 +117,7 @@ public final class ClusterSetup {
 
     private static String digest(String name, Optional<ClusterSecret> secret) {
         String text = name + '\n' + secret.map(ClusterSecret::reveal).orElse("");
-        return JdkCrypto.hex(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                .substring(0, 4);
+        return Sha256.hex(text).substring(0, 4);
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.scrimplb.app.core.store;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.Sha256;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -82,7 +82,7 @@ public record Revision(
         add(all, Long.toString(time.toEpochMilli()));
         add(all, comment);
 
-        return JdkCrypto.hex(JdkCrypto.sha256(all.toByteArray())).substring(0, ID_DIGITS);
+        return Sha256.hex(all.toByteArray()).substring(0, ID_DIGITS);
     }
 
     /** Appends a string with a length prefix, so that field boundaries are unambiguous. */

@@ -5,10 +5,8 @@ import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.spec.FilterSpec;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -201,12 +199,7 @@ public record SettingsLayer(Map<String, Value> values, List<List<Filter>> entrie
         }
 
         private static String digest(String text) {
-            try {
-                byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-                return HexFormat.of().formatHex(hash, 0, HASH_BYTES);
-            } catch (NoSuchAlgorithmException impossible) {
-                throw new IllegalStateException("every JVM has SHA-256", impossible);
-            }
+            return HexFormat.of().formatHex(Sha256.hash(text), 0, HASH_BYTES);
         }
     }
 }

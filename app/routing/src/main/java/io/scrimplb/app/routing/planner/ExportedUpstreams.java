@@ -1,16 +1,15 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Origin;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,10 +49,7 @@ record ExportedUpstreams(RegistryPolicy policy, RouteAssignment routes, Upstream
 
     private static String accessHash(Candidate first) {
         String joined = String.join("", new TreeSet<>(first.accessHashes()));
-        return first.accessHashes().size() < 2
-                ? joined
-                : JdkCrypto.hex(JdkCrypto.sha256(joined.getBytes(StandardCharsets.UTF_8)))
-                        .substring(0, 32);
+        return first.accessHashes().size() < 2 ? joined : Sha256.hex(joined).substring(0, 32);
     }
 
     private List<ExportedUpstream.Version> versions(MergedApplication application) {

@@ -1,13 +1,12 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.Application;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.TreeSet;
 
 /**
@@ -40,8 +39,7 @@ public record LeasedEndpoint(String id, InetAddress address, Application applica
         if (claims.unlimited()) {
             return endpoint;
         }
-        byte[] digest = JdkCrypto.sha256(limits(claims).getBytes(StandardCharsets.UTF_8));
-        return endpoint + TOKEN + JdkCrypto.hex(digest).substring(0, HASH_DIGITS);
+        return endpoint + TOKEN + Sha256.hex(limits(claims)).substring(0, HASH_DIGITS);
     }
 
     /**

@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.LocalEndpoint;
@@ -16,7 +16,6 @@ import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -121,8 +120,7 @@ public final class ApplicationAddresses implements LocalEndpoint.Finder {
 
     /** Returns {@link TunnelAddress#DEFINITION_BITS} bits that are not all 0. */
     private static long hash(String text) {
-        long bits = ByteBuffer.wrap(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                .getLong();
+        long bits = ByteBuffer.wrap(Sha256.hash(text)).getLong();
         return Math.max(1, bits >>> (Long.SIZE - TunnelAddress.DEFINITION_BITS));
     }
 

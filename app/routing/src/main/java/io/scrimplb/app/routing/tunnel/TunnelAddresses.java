@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
@@ -8,7 +8,6 @@ import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -106,7 +105,6 @@ final class TunnelAddresses {
     }
 
     private static InetAddress hash(String text) {
-        return TunnelAddress.of(ByteBuffer.wrap(JdkCrypto.sha256(text.getBytes(StandardCharsets.UTF_8)))
-                .getLong());
+        return TunnelAddress.of(ByteBuffer.wrap(Sha256.hash(text)).getLong());
     }
 }

@@ -2,18 +2,18 @@ package io.scrimplb.app.core.store.credentials;
 
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.ApiToken;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.store.credentials.AccessControl.RefusedException;
 import io.scrimplb.app.core.store.credentials.CredentialTable.Change;
 import io.scrimplb.app.core.store.credentials.IssuedCredential.Kind;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -178,11 +178,10 @@ public final class ConsoleSessions {
     private static String random() {
         byte[] bytes = new byte[RANDOM_BYTES];
         new SecureRandom().nextBytes(bytes);
-        return JdkCrypto.hex(bytes);
+        return HexFormat.of().formatHex(bytes);
     }
 
     private static String id(String ticket) {
-        return JdkCrypto.hex(JdkCrypto.sha256(ticket.getBytes(StandardCharsets.UTF_8)))
-                .substring(0, 2 * RANDOM_BYTES);
+        return Sha256.hex(ticket).substring(0, 2 * RANDOM_BYTES);
     }
 }

@@ -1,11 +1,11 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.settings.PasswordHashes;
 import io.scrimplb.app.core.metrics.Metrics.Descriptor;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.io.KebabCase;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.transport.address.ClientAddresses;
 import java.net.InetAddress;
 import java.nio.ByteBuffer;
@@ -156,7 +156,7 @@ public final class PasswordChecks implements AutoCloseable {
                 .putLong(ClientAddresses.network(client))
                 .putInt(fixed.length)
                 .array();
-        ByteBuffer result = ByteBuffer.wrap(JdkCrypto.sha256(key, head, fixed, password));
+        ByteBuffer result = ByteBuffer.wrap(Sha256.hash(key, head, fixed, password));
         return new Fingerprint(result.getLong(), result.getLong());
     }
 

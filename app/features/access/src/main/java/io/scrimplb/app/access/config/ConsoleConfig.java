@@ -1,11 +1,11 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.RoutingHints;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions;
 import io.scrimplb.app.core.store.credentials.ConsoleSessions.User;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.io.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -131,6 +131,6 @@ public record ConsoleConfig(
 
     private static String rule(RoleMembers members, String entry) {
         byte[] text = (members.operators() + " " + entry).getBytes(StandardCharsets.UTF_8);
-        return JdkCrypto.hex(JdkCrypto.sha256(text)).substring(0, 32);
+        return Sha256.hex(text).substring(0, 32);
     }
 }

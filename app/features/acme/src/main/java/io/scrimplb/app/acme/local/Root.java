@@ -3,11 +3,11 @@ package io.scrimplb.app.acme.local;
 import io.scrimplb.app.acme.sealed.SealedTable;
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.Pem;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.certificates.PrivateKeys;
 import io.scrimplb.app.core.certificates.SelfSignedCertificate;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.proxy.spec.CertificateSpec;
@@ -18,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
@@ -65,7 +66,7 @@ record Root(String certificate, String key, long createdMillis, State state) imp
         KeyPair pair = P256.generate();
         byte[] keyId = keyId(pair.getPublic());
         X500Principal name = CertificateWriter.name(
-                "Scrimp LB local CA " + JdkCrypto.hex(keyId).substring(0, 8));
+                "Scrimp LB local CA " + HexFormat.of().formatHex(keyId).substring(0, 8));
         var writer = new CertificateWriter(name, name, pair.getPublic(), NOT_BEFORE, NOT_AFTER)
                 .addCritical(Extension.basicConstraints, new BasicConstraints(0))
                 .addCritical(Extension.keyUsage, new KeyUsage(KeyUsage.keyCertSign))
@@ -120,7 +121,7 @@ record Root(String certificate, String key, long createdMillis, State state) imp
     }
 
     private static byte[] keyId(PublicKey key) {
-        return Arrays.copyOf(JdkCrypto.sha256(key.getEncoded()), KEY_ID_BYTES);
+        return Arrays.copyOf(Sha256.hash(key.getEncoded()), KEY_ID_BYTES);
     }
 
     private static byte[] ascii(String text) {
@@ -149,7 +150,7 @@ record Root(String certificate, String key, long createdMillis, State state) imp
 
     /** Returns the SHA-256 fingerprint that browsers display. The root must not be retired. */
     String fingerprint() {
-        return JdkCrypto.hex(JdkCrypto.sha256(der()));
+        return Sha256.hex(der());
     }
 
     byte[] der() {

@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PrivateKeys;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Sha256;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URL;
@@ -40,7 +40,7 @@ record AcmeAccount(URL location, KeyPair pair, Instant created) {
             @JsonProperty("private") byte[] privateKey) {}
 
     private byte[] fingerprint() {
-        return JdkCrypto.sha256(pair.getPublic().getEncoded());
+        return Sha256.hash(pair.getPublic().getEncoded());
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IpLiteral;
 import java.io.ByteArrayInputStream;
@@ -210,7 +210,7 @@ final class AcmeClient {
             return null;
         }
         try {
-            return JdkCrypto.trusting(CertificateFactory.getInstance("X.509")
+            return CertificateChains.trusting(CertificateFactory.getInstance("X.509")
                     .generateCertificates(new ByteArrayInputStream(Files.readAllBytes(roots.get()))));
         } catch (GeneralSecurityException e) {
             throw new IOException(

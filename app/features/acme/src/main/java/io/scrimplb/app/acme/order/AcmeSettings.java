@@ -2,16 +2,15 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.config.TlsConfig;
 import io.scrimplb.app.core.dnsprovider.ChallengeDns;
 import io.scrimplb.app.core.dnsprovider.DnsProvider;
 import io.scrimplb.app.core.dnsprovider.TxtStore;
 import io.scrimplb.app.model.schema.HostPort;
 import io.scrimplb.io.IpLiteral;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -124,8 +123,7 @@ public record AcmeSettings(
      */
     String authorityName() {
         String host = directory.getHost() == null ? "authority" : directory.getHost();
-        byte[] digest = JdkCrypto.sha256(directory.toString().getBytes(StandardCharsets.UTF_8));
         return host.replaceAll("[^A-Za-z0-9.-]", "_") + "-"
-                + JdkCrypto.hex(digest).substring(0, 8);
+                + Sha256.hex(directory.toString()).substring(0, 8);
     }
 }

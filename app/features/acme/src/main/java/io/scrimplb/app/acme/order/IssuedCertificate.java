@@ -2,10 +2,10 @@ package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.core.certificates.CertificateChains;
 import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.Pem;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.core.certificates.PrivateKeys;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ final class IssuedCertificate {
         this.chain = List.copyOf(chain);
         this.key = key;
         try {
-            this.fingerprint = JdkCrypto.sha256(chain.get(0).getEncoded());
+            this.fingerprint = Sha256.hash(chain.get(0).getEncoded());
         } catch (CertificateEncodingException e) {
             throw new IllegalStateException("cannot encode a parsed certificate", e);
         }

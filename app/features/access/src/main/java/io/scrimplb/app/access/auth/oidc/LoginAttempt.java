@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
@@ -83,7 +83,7 @@ public record LoginAttempt(String verifier, long created, String origin, String 
     }
 
     private static String digest(String text) {
-        return BASE64.encodeToString(JdkCrypto.sha256(text.getBytes(StandardCharsets.US_ASCII)));
+        return BASE64.encodeToString(Sha256.hash(text.getBytes(StandardCharsets.US_ASCII)));
     }
 
     String encode() {

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.certificates.CertificateChains;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.core.certificates.PemException;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.BoundedHttpClient;
@@ -50,7 +49,7 @@ final class ProviderClient {
                     BoundedHttpClient.REQUEST_TIMEOUT,
                     config.ca().isEmpty()
                             ? BoundedHttpClient.defaultTrust()
-                            : JdkCrypto.trusting(
+                            : CertificateChains.trusting(
                                     CertificateChains.authorities(config.ca().get())));
         } catch (GeneralSecurityException | PemException e) {
             throw new IOException("ca cannot be used: " + e.getMessage(), e);

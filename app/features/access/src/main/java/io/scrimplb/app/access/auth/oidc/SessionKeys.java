@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -54,7 +54,7 @@ public final class SessionKeys {
         String purpose = String.join(
                 "\n", "login sessions 2", login, config.issuer().toString(), config.clientId(), clientSecret);
         Stream<byte[]> keys = secrets.isEmpty()
-                ? Stream.of(JdkCrypto.sha256(purpose.getBytes(StandardCharsets.UTF_8)))
+                ? Stream.of(Sha256.hash(purpose))
                 : secrets.stream().map(secret -> secret.deriveKey(purpose));
         return new SessionKeys(keys.map(key -> new SecretKeySpec(key, "AES")).toList());
     }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth.oidc;
 
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.app.model.application.LoginConfig;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.http.HeaderEdit;
 import java.nio.ByteBuffer;
@@ -159,7 +159,7 @@ public final class Sessions {
                         config.clientSecret().orElse(""),
                         session.user().subject())
                 .getBytes(StandardCharsets.UTF_8);
-        long account = ByteBuffer.wrap(JdkCrypto.sha256(identity)).getLong();
+        long account = ByteBuffer.wrap(Sha256.hash(identity)).getLong();
         Known known = new Known(cookie.substring(0, NONCE_CHARS), account, session, headers(session.user()));
         present.entries()
                 .set(

@@ -2,8 +2,8 @@ package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpExchange;
-import io.scrimplb.app.core.certificates.JdkCrypto;
 import io.scrimplb.io.Json;
+import io.scrimplb.io.Sha256;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -182,7 +182,7 @@ public final class TestProvider implements AutoCloseable {
         }
         Grant grant = grants.remove(form.get("code"));
         String challenge = LoginAttempt.BASE64.encodeToString(
-                JdkCrypto.sha256(form.getOrDefault("code_verifier", "").getBytes(StandardCharsets.US_ASCII)));
+                Sha256.hash(form.getOrDefault("code_verifier", "").getBytes(StandardCharsets.US_ASCII)));
         if (grant == null
                 || !challenge.equals(grant.request().get("code_challenge"))
                 || !Objects.equals(form.get("redirect_uri"), grant.request().get("redirect_uri"))) {
