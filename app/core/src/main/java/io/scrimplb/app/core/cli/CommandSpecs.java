@@ -1,5 +1,6 @@
 package io.scrimplb.app.core.cli;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -124,9 +125,27 @@ public final class CommandSpecs {
         return () -> value(option);
     }
 
-    /** Returns the value of an option. Empty if it was not given, or if the command does not have the option. */
-    public static <T> Optional<T> value(@Nullable OptionSpec option) {
-        return option == null ? Optional.empty() : Optional.ofNullable(option.getValue());
+    /**
+     * Adds an option that may be given several times, and returns a supplier of its parsed values.
+     *
+     * @param parser parses one value; throws {@link IllegalArgumentException} to report a usage error
+     */
+    public static <T> Supplier<List<T>> repeatable(
+            CommandSpec spec, String label, String description, Function<String, T> parser, String... names) {
+        OptionSpec option = OptionSpec.builder(names)
+                .paramLabel(label)
+                .type(List.class)
+                .auxiliaryTypes(Object.class)
+                .converters(checked(parser))
+                .description(description)
+                .build();
+        spec.addOption(option);
+        return () -> Objects.requireNonNullElse(option.getValue(), List.of());
+    }
+
+    /** Returns the value of an option, or empty if it was not given. */
+    public static <T> Optional<T> value(OptionSpec option) {
+        return Optional.ofNullable(option.getValue());
     }
 
     /** Adds a positional argument and returns a supplier of its value. Optional arguments must be added last. */

@@ -7,7 +7,8 @@ import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
@@ -22,13 +23,13 @@ public final class ConfigFlags {
 
     private final CommandSpec command;
     private final OptionSpec file;
-    private @Nullable OptionSpec join;
-    private @Nullable OptionSpec applications;
-    private @Nullable OptionSpec adminAddress;
-    private @Nullable OptionSpec tunnel;
-    private @Nullable OptionSpec docker;
-    private @Nullable OptionSpec noDocker;
-    private @Nullable OptionSpec acme;
+    private Supplier<List<String>> join = List::of;
+    private Supplier<List<ApplicationFlag>> applications = List::of;
+    private Supplier<Optional<String>> adminAddress = Optional::empty;
+    private Supplier<Optional<String>> tunnel = Optional::empty;
+    private Supplier<Optional<String>> docker = Optional::empty;
+    private Supplier<Optional<String>> acme = Optional::empty;
+    private BooleanSupplier noDocker = () -> false;
 
     /** Adds {@code --config} to a command. */
     public ConfigFlags(CommandSpec command) {
@@ -44,83 +45,74 @@ public final class ConfigFlags {
 
     /** Adds {@code --join} with the given help text. */
     public ConfigFlags withJoin(String description) {
-        join = OptionSpec.builder("--join")
-                .paramLabel("INVITATION|HOST[:PORT]")
-                .type(List.class)
-                .auxiliaryTypes(String.class)
-                .converters(CommandSpecs.checked(Overrides::parseJoin))
-                .description(description)
-                .build();
-        command.addOption(join);
+        join = CommandSpecs.repeatable(command, "INVITATION|HOST[:PORT]", description, Overrides::parseJoin, "--join");
         return this;
     }
 
     /** Adds {@code --app}. */
     public ConfigFlags withApplications() {
-        applications = OptionSpec.builder("--app")
-                .paramLabel(APPLICATION)
-                .type(List.class)
-                .auxiliaryTypes(ApplicationFlag.class)
-                .converters(CommandSpecs.checked(ApplicationFlag::parse))
-                .description("An application on this machine. " + TARGET + ". Repeatable")
-                .build();
-        command.addOption(applications);
+        String description = "An application on this machine. " + TARGET + ". Repeatable";
+        applications = CommandSpecs.repeatable(command, APPLICATION, description, ApplicationFlag::parse, "--app");
         return this;
     }
 
     /** Adds {@code --acme}. */
     public ConfigFlags withAcme() {
-        acme = CommandSpecs.text(
+        acme = CommandSpecs.option(
                 command,
-                "--acme",
                 "EMAIL",
                 "Serves HTTPS with certificates from Let's Encrypt, or from the configured CA. By using"
                         + " this flag, you accept the CA's terms of service",
-                Overrides::parseAcme);
+                Overrides::parseAcme,
+                "--acme");
         return this;
     }
 
     /** Returns whether {@code --acme} was given. */
     public boolean hasAcme() {
-        return CommandSpecs.value(acme).isPresent();
+        return acme.get().isPresent();
     }
 
     /** Adds {@code --tunnel}. */
     public ConfigFlags withTunnel() {
-        tunnel = OptionSpec.builder("--tunnel")
-                .paramLabel("MODE")
-                .type(String.class)
-                .arity("0..1")
-                .fallbackValue("on")
-                .description("Receives requests through an encrypted tunnel that this backend opens. MODE is"
+        tunnel = optionWithFallback(
+                "--tunnel",
+                "MODE",
+                "on",
+                "Receives requests through an encrypted tunnel that this backend opens. MODE is"
                         + " 'on', 'off' or 'auto'. With a join token the default is 'auto', which prefers a direct connection"
-                        + " within a private network")
-                .build();
-        command.addOption(tunnel);
+                        + " within a private network");
         return this;
     }
 
     /** Adds {@code --docker}. */
     public ConfigFlags withDocker() {
-        docker = OptionSpec.builder("--docker")
-                .paramLabel("LABELS")
+        docker = optionWithFallback(
+                "--docker",
+                "LABELS",
+                "scrimp",
+                "Serves labelled Docker or Podman containers. Access to the engine's socket is equivalent to"
+                        + " root. LABELS adds other label formats: 'traefik', 'virtual-host' or both");
+        return this;
+    }
+
+    /** Adds an option that has the value {@code fallback} if it is given without a value. */
+    private Supplier<Optional<String>> optionWithFallback(
+            String name, String label, String fallback, String description) {
+        OptionSpec option = OptionSpec.builder(name)
+                .paramLabel(label)
                 .type(String.class)
                 .arity("0..1")
-                .fallbackValue("scrimp")
-                .description(
-                        "Serves labelled Docker or Podman containers. Access to the engine's socket is equivalent to"
-                                + " root. LABELS adds other label formats: 'traefik', 'virtual-host' or both")
+                .fallbackValue(fallback)
+                .description(description)
                 .build();
-        command.addOption(docker);
-        return this;
+        command.addOption(option);
+        return () -> CommandSpecs.value(option);
     }
 
     /** Adds {@code --no-docker}. */
     public ConfigFlags withNoDocker() {
-        noDocker = OptionSpec.builder("--no-docker")
-                .description("Disables container discovery, even if configured")
-                .build();
-        command.addOption(noDocker);
+        noDocker = CommandSpecs.flag(command, "Disables container discovery, even if configured", "--no-docker");
         return this;
     }
 
@@ -137,13 +129,8 @@ public final class ConfigFlags {
     }
 
     private ConfigFlags withAdminAddress(String description) {
-        adminAddress = OptionSpec.builder("--admin-address")
-                .paramLabel("HOST:PORT")
-                .type(String.class)
-                .converters(CommandSpecs.checked(Overrides::parseAdminAddress))
-                .description(description)
-                .build();
-        command.addOption(adminAddress);
+        adminAddress =
+                CommandSpecs.option(command, "HOST:PORT", description, Overrides::parseAdminAddress, "--admin-address");
         return this;
     }
 
@@ -154,31 +141,19 @@ public final class ConfigFlags {
 
     /** Returns a request to load the configuration specified by the flags. */
     public LoadRequest request(Optional<Role> role) {
-        return new LoadRequest(
-                file(),
-                role,
-                new Overrides(
-                                CommandSpecs.<List<String>>value(join).orElse(List.of()),
-                                CommandSpecs.<List<ApplicationFlag>>value(applications)
-                                        .orElse(List.of()),
-                                CommandSpecs.value(adminAddress),
-                                CommandSpecs.value(tunnel))
-                        .withDocker(dockerValue())
-                        .withAcme(CommandSpecs.value(acme)));
+        var overrides = new Overrides(
+                join.get(), applications.get(), adminAddress.get(), tunnel.get(), dockerValue(), acme.get(), false);
+        return new LoadRequest(file(), role, overrides);
     }
 
     private Optional<String> dockerValue() {
-        Optional<String> labels = CommandSpecs.value(docker);
-        if (!isGiven(noDocker)) {
+        Optional<String> labels = docker.get();
+        if (!noDocker.getAsBoolean()) {
             return labels;
         }
         if (labels.isPresent()) {
             throw new ParameterException(command.commandLine(), "--docker and --no-docker cannot be used together");
         }
         return Optional.of(Overrides.NO_DOCKER);
-    }
-
-    private static boolean isGiven(@Nullable OptionSpec flag) {
-        return CommandSpecs.<Boolean>value(flag).orElse(false);
     }
 }

@@ -69,16 +69,6 @@ public record Overrides(
         return new Overrides(join, applications, adminAddress, tunnel, docker, Optional.empty(), true);
     }
 
-    /** Returns a copy with the given value of {@code --acme}. */
-    public Overrides withAcme(Optional<String> email) {
-        return new Overrides(join, applications, adminAddress, tunnel, docker, email, onlyOrchestrator);
-    }
-
-    /** Returns a copy with the given value of {@code --docker}. */
-    public Overrides withDocker(Optional<String> labels) {
-        return new Overrides(join, applications, adminAddress, tunnel, labels, acme, onlyOrchestrator);
-    }
-
     /**
      * Validates the value of {@code --acme}.
      *

@@ -15,7 +15,6 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
 /** Implements {@code scrimp explain}, which shows how a request would be handled. */
@@ -37,19 +36,14 @@ record ExplainCommand(CommandContext context) {
                 true,
                 "URL that starts with http://, https://, tcp:// or udp://. The default scheme is http://");
         Supplier<Optional<String>> method = CommandSpecs.option(spec, "METHOD", "Default: GET", "-X", "--method");
-        OptionSpec headers = OptionSpec.builder("-H", "--header")
-                .paramLabel("'NAME: VALUE'")
-                .type(List.class)
-                .auxiliaryTypes(String.class)
-                .description("Header of the request. Repeatable")
-                .build();
-        spec.addOption(headers);
+        Supplier<List<String>> headers = CommandSpecs.repeatable(
+                spec, "'NAME: VALUE'", "Header of the request. Repeatable", text -> text, "-H", "--header");
         Supplier<Optional<String>> client =
                 CommandSpecs.option(spec, "ADDRESS", "IP address of the client. Default: 127.0.0.1", "--client");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the JSON response of the admin API", "--json");
         return CommandSpecs.runs(spec, () -> {
             String asked = url.get().orElseThrow();
-            List<String> lines = CommandSpecs.<List<String>>value(headers).orElse(List.of());
+            List<String> lines = headers.get();
             try {
                 HypotheticalRequest.of(asked, method.get().orElse("GET"), lines, InetAddress.getLoopbackAddress());
             } catch (IllegalArgumentException e) {

@@ -10,9 +10,9 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * The long-running commands, such as {@code scrimp lb} and {@code scrimp backend}. Each runs until it is stopped by a
@@ -38,11 +38,10 @@ record RoleCommands(CommandContext context) {
                 .withNoDocker()
                 .withAcme()
                 .withAdminAddress();
-        OptionSpec replace = OptionSpec.builder("--replace")
-                .description(
-                        "Replaces the load balancer that uses the same state-dir. No connections are lost. If the new process cannot start, the old one keeps running")
-                .build();
-        spec.addOption(replace);
+        BooleanSupplier replace = CommandSpecs.flag(
+                spec,
+                "Replaces the load balancer that uses the same state-dir. No connections are lost. If the new process cannot start, the old one keeps running",
+                "--replace");
         return CommandSpecs.runs(spec, () -> {
             context.roles().prepare();
             LoadedConfig config = context.loader().load(flags.request(Optional.of(Role.LOAD_BALANCER)));
@@ -51,7 +50,7 @@ record RoleCommands(CommandContext context) {
                 logTerms(config.config().loadBalancer().tls().ordering());
             }
             checkHeap(config.config().loadBalancer().limits().memory());
-            return context.roles().runLoadBalancer(config, Boolean.TRUE.equals(replace.getValue()));
+            return context.roles().runLoadBalancer(config, replace.getAsBoolean());
         });
     }
 

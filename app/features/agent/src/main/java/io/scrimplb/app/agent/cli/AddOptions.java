@@ -24,7 +24,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 
 /** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
 final class AddOptions {
@@ -79,14 +78,7 @@ final class AddOptions {
     }
 
     private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {
-        OptionSpec option = OptionSpec.builder(name)
-                .paramLabel(label)
-                .type(List.class)
-                .auxiliaryTypes(String.class)
-                .description(description + ". Repeatable")
-                .build();
-        spec.addOption(option);
-        return () -> CommandSpecs.<List<String>>value(option).orElse(List.of());
+        return CommandSpecs.repeatable(spec, label, description + ". Repeatable", text -> text, name);
     }
 
     boolean changesAccess() {
