@@ -25,8 +25,20 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Authenticates, routes and authorizes an admin request as soon as its head has arrived. */
-final class AdminHandler {
+/**
+ * Authenticates, routes and authorizes an admin request as soon as its head has arrived.
+ *
+ * @param hostGuard checks the {@code Host} header; null to allow any host name
+ * @param socket supplies the path of this process's Unix socket, if any
+ * @param published whether the handler serves the console's public domain. If so, requests arrive through the proxy
+ *     and may come from anywhere
+ */
+record AdminHandler(
+        Authentication authentication,
+        @Nullable HostGuard hostGuard,
+        ResourceTable table,
+        Supplier<Optional<Path>> socket,
+        boolean published) {
     /** Maximum number of query parameters. Additional parameters are ignored. */
     private static final int MAX_PARAMETERS = 64;
 
@@ -42,33 +54,6 @@ final class AdminHandler {
 
     /** Maximum body size for a client without a token. It is large enough for a login request. */
     static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
-
-    private final Authentication authentication;
-    private final @Nullable HostGuard hostGuard;
-    private final ResourceTable table;
-    private final Supplier<Optional<Path>> socket;
-    private final boolean published;
-
-    /**
-     * Creates a handler.
-     *
-     * @param hostGuard checks the {@code Host} header; null to allow any host name
-     * @param socket supplies the path of this process's Unix socket, if any
-     * @param published whether the handler serves the console's public domain. If so, requests arrive through the proxy
-     *     and may come from anywhere
-     */
-    AdminHandler(
-            Authentication authentication,
-            @Nullable HostGuard hostGuard,
-            ResourceTable table,
-            Supplier<Optional<Path>> socket,
-            boolean published) {
-        this.socket = socket;
-        this.published = published;
-        this.authentication = authentication;
-        this.hostGuard = hostGuard;
-        this.table = table;
-    }
 
     /**
      * Describes how to process a request that has been authorized.

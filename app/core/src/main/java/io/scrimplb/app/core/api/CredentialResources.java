@@ -39,7 +39,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
-public final class CredentialResources {
+public record CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
     public static final String TOKENS = "/api/v1/tokens";
     public static final String INVITATIONS = "/api/v1/invitations";
 
@@ -113,22 +113,13 @@ public final class CredentialResources {
             "allowed-listen-ports",
             "static-backends");
 
-    private final AccessControl access;
-    private final Supplier<LoadedConfig> loaded;
-
-    private CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
-        this.access = access;
-        this.loaded = loaded;
-    }
-
-    public static List<Resource> of(AccessControl access, Supplier<LoadedConfig> loaded) {
-        var resources = new CredentialResources(access, loaded);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", TOKENS, Access.READ, request -> resources.tokens()),
-                resources.post(TOKENS, resources::register),
-                resources.post(INVITATIONS, resources::invite),
-                resources.post("/api/v1/revocations", resources::revoke),
-                resources.post("/api/v1/secret/rotate", request -> resources.rotate()));
+                new Resource("GET", TOKENS, Access.READ, request -> tokens()),
+                post(TOKENS, this::register),
+                post(INVITATIONS, this::invite),
+                post("/api/v1/revocations", this::revoke),
+                post("/api/v1/secret/rotate", request -> rotate()));
     }
 
     @FunctionalInterface

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /** The admin resources for the log level. They affect only the process that receives the request. Thread-safe. */
-public final class ProcessResources {
+public record ProcessResources(LogLevel level) {
     private static final Logger log = LoggerFactory.getLogger(ProcessResources.class);
 
     private static final String LOG_LEVEL = "/api/v1/log-level";
@@ -49,18 +49,11 @@ public final class ProcessResources {
      */
     private record Current(Level level, Optional<Instant> until) {}
 
-    private final LogLevel level;
-
-    private ProcessResources(LogLevel level) {
-        this.level = level;
-    }
-
-    public static List<Resource> of(LogLevel level) {
-        ProcessResources resources = new ProcessResources(level);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", LOG_LEVEL, Access.READ, request -> resources.logLevel()),
-                new Resource("PUT", LOG_LEVEL, Access.OPERATE, resources::setLogLevel),
-                new Resource("DELETE", LOG_LEVEL, Access.OPERATE, request -> resources.resetLogLevel()));
+                new Resource("GET", LOG_LEVEL, Access.READ, request -> logLevel()),
+                new Resource("PUT", LOG_LEVEL, Access.OPERATE, this::setLogLevel),
+                new Resource("DELETE", LOG_LEVEL, Access.OPERATE, request -> resetLogLevel()));
     }
 
     private Reply logLevel() {

@@ -83,7 +83,7 @@ public final class AccessModule implements FeatureModule {
         balancer.add(
                 bans,
                 rates,
-                Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))),
+                Feature.onOpen(to -> to.addResources(to.afterCatchUp(new BanResources(bans).resources()))),
                 auth,
                 console);
         balancer.extend(new BalancerExtension() {

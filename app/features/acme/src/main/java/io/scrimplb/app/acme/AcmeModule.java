@@ -59,7 +59,8 @@ public final class AcmeModule implements FeatureModule {
         wildcards.onChange(acme::settingsChanged);
         balancer.opening().after(balancer.routing(), wildcards);
         balancer.opening().after(wildcards, acme);
-        balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
+        balancer.add(
+                Feature.onOpen(to -> to.addResources(List.of(new CertificateResources(acme::service).resource()))));
         // Hand our certificate orders over to another load balancer at the very start of shutdown. The CA's validation
         // requests may still be sent to us, and at that stage we can still answer them.
         balancer.leaving().before(Features.OTHERS, acme);

@@ -9,22 +9,15 @@ import io.scrimplb.app.core.admin.Resource;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** The admin API resource that lets operators renew a certificate. Thread-safe. */
-public final class CertificateResources {
-    private final Supplier<Optional<AcmeService>> automatic;
+/**
+ * The admin API resource that lets operators renew a certificate. Thread-safe.
+ *
+ * @param automatic supplies the ACME service, or empty while automatic certificates are disabled
+ */
+public record CertificateResources(Supplier<Optional<AcmeService>> automatic) {
 
-    private CertificateResources(Supplier<Optional<AcmeService>> automatic) {
-        this.automatic = automatic;
-    }
-
-    /**
-     * Creates the API resource for renewing a certificate.
-     *
-     * @param automatic supplies the ACME service, or empty while automatic certificates are disabled
-     */
-    public static Resource of(Supplier<Optional<AcmeService>> automatic) {
-        CertificateResources resources = new CertificateResources(automatic);
-        return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, resources::renew);
+    public Resource resource() {
+        return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, this::renew);
     }
 
     private Reply renew(AdminRequest request) {

@@ -173,7 +173,7 @@ class DrainCommandTest {
                         out -> {
                             throw new AssertionError("nobody asks for the status");
                         },
-                        DrainResources.of(() -> drain)));
+                        new DrainResources(() -> drain).resources()));
     }
 
     private Set<String> applications() {

@@ -332,7 +332,7 @@ public final class BalancerCore {
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         return Feature.onOpen(to -> {
-            to.addResources(CredentialResources.of(access, config::loaded));
+            to.addResources(new CredentialResources(access, config::loaded).resources());
             revocations.begin(registry);
         });
     }
@@ -344,17 +344,21 @@ public final class BalancerCore {
     private Feature api(RolloutService rollouts, LeaseService leases, MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
             to.addResources(new ConfigResources(store(), config, roster).resources());
-            to.addResources(ProcessResources.of(new LogLevel()));
+            to.addResources(new ProcessResources(new LogLevel()).resources());
             to.addResources(List.of(ReloadResource.of(Role.LOAD_BALANCER, this::reload)));
-            to.addResources(EffectiveConfigResources.of(
-                    config::loaded, config::shared, () -> control.status().registry(), this::origin));
+            to.addResources(new EffectiveConfigResources(
+                            config::loaded,
+                            config::shared,
+                            () -> control.status().registry(),
+                            this::origin)
+                    .resources());
             to.addResources(List.of(new ExplainResource(
                             request -> proxy.explain(request, this::label),
                             status::now,
                             this::closedRoutes,
                             this::label)
                     .resource()));
-            to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
+            to.addResources(to.afterCatchUp(new RolloutResources(rollouts).resources()));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
             to.addProblems(uncovered::problems);

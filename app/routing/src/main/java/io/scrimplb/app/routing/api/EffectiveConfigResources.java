@@ -31,8 +31,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@code /api/v1/effective-config} and {@code /api/v1/definitions}, which list the settings and applications
  * in use and where each is defined. Thread-safe.
+ *
+ * @param loaded the configuration from the file, the environment and the flags
+ * @param shared the configuration set through the admin API
+ * @param own takes the name of a local application and returns the location of its definition
  */
-public final class EffectiveConfigResources {
+public record EffectiveConfigResources(
+        Supplier<LoadedConfig> loaded,
+        Supplier<SharedConfig> shared,
+        Supplier<RegistryStatus> known,
+        Function<String, Optional<ValueOrigin>> own) {
     public static final String PATH = "/api/v1/effective-config";
     public static final String DEFINITIONS = "/api/v1/definitions";
 
@@ -89,38 +97,12 @@ public final class EffectiveConfigResources {
     /** Maximum number of routes, and of endpoints, listed in a definition. */
     private static final int MAX_LISTED = 20;
 
-    private final Supplier<LoadedConfig> loaded;
-    private final Supplier<SharedConfig> shared;
-    private final Supplier<RegistryStatus> known;
-    private final Function<String, Optional<ValueOrigin>> own;
-
-    private EffectiveConfigResources(
-            Supplier<LoadedConfig> loaded,
-            Supplier<SharedConfig> shared,
-            Supplier<RegistryStatus> known,
-            Function<String, Optional<ValueOrigin>> own) {
-        this.own = own;
-        this.loaded = loaded;
-        this.shared = shared;
-        this.known = known;
-    }
-
-    /**
-     * @param loaded the configuration from the file, the environment and the flags
-     * @param shared the configuration set through the admin API
-     * @param own takes the name of a local application and returns the location of its definition
-     */
-    public static List<Resource> of(
-            Supplier<LoadedConfig> loaded,
-            Supplier<SharedConfig> shared,
-            Supplier<RegistryStatus> known,
-            Function<String, Optional<ValueOrigin>> own) {
-        EffectiveConfigResources resources = new EffectiveConfigResources(loaded, shared, known, own);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", PATH, Access.READ, request -> resources.loadBalancer()),
-                new Resource("GET", PATH + "/{application}", Access.READ, resources::application),
-                new Resource("GET", PATH + "/{application}/access", Access.OPERATE, resources::access),
-                new Resource("GET", DEFINITIONS, Access.READ, resources::definitions));
+                new Resource("GET", PATH, Access.READ, request -> loadBalancer()),
+                new Resource("GET", PATH + "/{application}", Access.READ, this::application),
+                new Resource("GET", PATH + "/{application}/access", Access.OPERATE, this::access),
+                new Resource("GET", DEFINITIONS, Access.READ, this::definitions));
     }
 
     private Reply definitions(AdminRequest request) {

@@ -22,23 +22,16 @@ import java.util.concurrent.TimeoutException;
  * Implements {@code POST /api/v1/applications/NAME/ACTION?version=…}, which lets operators control the rollout of an
  * application's versions. Thread-safe.
  */
-public final class RolloutResources {
+public record RolloutResources(RolloutService rollouts) {
     private static final int WAIT_SECONDS = 10;
 
-    private final RolloutService rollouts;
-
-    private RolloutResources(RolloutService rollouts) {
-        this.rollouts = rollouts;
-    }
-
-    public static List<Resource> of(RolloutService rollouts) {
-        RolloutResources resources = new RolloutResources(rollouts);
+    public List<Resource> resources() {
         return Arrays.stream(RolloutAction.values())
                 .map(action -> new Resource(
                         "POST",
                         "/api/v1/applications/{name}/" + action.label(),
                         Access.OPERATE,
-                        request -> resources.decide(action, request)))
+                        request -> decide(action, request)))
                 .toList();
     }
 

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /** Lists bans, and lets operators ban and unban. Thread-safe. */
-public final class BanResources {
+public record BanResources(Bans bans) {
     /** Maximum number of addresses per request. */
     public static final int MAX_ADDRESSES = 4_000;
 
@@ -56,18 +56,11 @@ public final class BanResources {
     public record Change(
             List<String> addresses, @JsonProperty("for") Optional<String> length) {}
 
-    private final Bans bans;
-
-    private BanResources(Bans bans) {
-        this.bans = bans;
-    }
-
-    public static List<Resource> of(Bans bans) {
-        var resources = new BanResources(bans);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", "/api/v1/bans", Access.READ, resources::list),
-                new Resource("POST", "/api/v1/bans", Access.OPERATE, request -> resources.change(request, true)),
-                new Resource("POST", "/api/v1/unbans", Access.OPERATE, request -> resources.change(request, false)));
+                new Resource("GET", "/api/v1/bans", Access.READ, this::list),
+                new Resource("POST", "/api/v1/bans", Access.OPERATE, request -> change(request, true)),
+                new Resource("POST", "/api/v1/unbans", Access.OPERATE, request -> change(request, false)));
     }
 
     private Reply list(AdminRequest request) {

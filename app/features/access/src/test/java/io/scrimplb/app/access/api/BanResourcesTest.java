@@ -70,7 +70,7 @@ class BanResourcesTest {
         roster.open();
         bans.open(new FeatureContext());
         new SimulatedNetwork().join("a", peers);
-        resources = BanResources.of(bans);
+        resources = new BanResources(bans).resources();
     }
 
     @AfterEach

@@ -15,10 +15,10 @@ public final class ApplicationResources {
 
     public static List<Resource> of(HostedApplications host, Optional<ApplicationDocuments> documents) {
         List<Resource> resources = new ArrayList<>();
-        resources.addAll(DrainResources.of(host::drains));
+        resources.addAll(new DrainResources(host::drains).resources());
         resources.addAll(LocalApplicationResources.of(host.changes(), documents));
         resources.add(new ReopenResource(host.changes()).resource());
-        resources.addAll(DeployResources.of(host.deploys(), host.changes()));
+        resources.addAll(new DeployResources(host.deploys(), host.changes()).resources());
         resources.addAll(new ConfirmationResources(host.containers()).resources());
         resources.add(new ContainerResource(host.containers(), host.changes()).resource());
         return resources;

@@ -36,7 +36,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
-public final class DeployResources {
+public record DeployResources(Deploys deploys, ApplicationChanges changes) {
     public static final String DEPLOYS = "/api/v1/deploys";
 
     /**
@@ -59,30 +59,13 @@ public final class DeployResources {
      */
     public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
 
-    private final Deploys deploys;
-    private final ApplicationChanges changes;
-
-    private DeployResources(Deploys deploys, ApplicationChanges changes) {
-        this.changes = changes;
-        this.deploys = deploys;
-    }
-
-    public static List<Resource> of(Deploys deploys, ApplicationChanges changes) {
-        DeployResources resources = new DeployResources(deploys, changes);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", DEPLOYS, Access.READ, request -> resources.applications()),
-                new Resource("POST", DEPLOYS + "/{name}", Access.OPERATE, resources::begin),
-                new Resource("POST", DEPLOYS + "/{name}/renew", Access.OPERATE, resources::renew),
-                new Resource(
-                        "POST",
-                        DEPLOYS + "/{name}/promote",
-                        Access.OPERATE,
-                        request -> resources.decide(request, true)),
-                new Resource(
-                        "POST",
-                        DEPLOYS + "/{name}/roll-back",
-                        Access.OPERATE,
-                        request -> resources.decide(request, false)));
+                new Resource("GET", DEPLOYS, Access.READ, request -> applications()),
+                new Resource("POST", DEPLOYS + "/{name}", Access.OPERATE, this::begin),
+                new Resource("POST", DEPLOYS + "/{name}/renew", Access.OPERATE, this::renew),
+                new Resource("POST", DEPLOYS + "/{name}/promote", Access.OPERATE, request -> decide(request, true)),
+                new Resource("POST", DEPLOYS + "/{name}/roll-back", Access.OPERATE, request -> decide(request, false)));
     }
 
     private Reply applications() {

@@ -19,8 +19,11 @@ import java.util.function.Supplier;
 /**
  * Implements {@code /api/v1/drain} and {@code /api/v1/undrain}. These resources start, monitor and cancel the draining
  * of a backend's applications. Thread-safe.
+ *
+ * @param controls supplies the drain controller, or empty if this load balancer has no local applications. In the
+ *     latter case, the resources respond with 404
  */
-public final class DrainResources {
+public record DrainResources(Supplier<Optional<DrainControl>> controls) {
     public static final String DRAIN = "/api/v1/drain";
     public static final String UNDRAIN = "/api/v1/undrain";
 
@@ -38,24 +41,11 @@ public final class DrainResources {
             List<String> unanswered,
             List<String> unreachable) {}
 
-    private final Supplier<Optional<DrainControl>> controls;
-
-    private DrainResources(Supplier<Optional<DrainControl>> controls) {
-        this.controls = controls;
-    }
-
-    /**
-     * Creates the API resources for starting and cancelling a drain.
-     *
-     * @param control supplies the drain controller, or empty if this load balancer has no local applications. In the
-     *     latter case, the resources respond with 404
-     */
-    public static List<Resource> of(Supplier<Optional<DrainControl>> control) {
-        DrainResources resources = new DrainResources(control);
+    public List<Resource> resources() {
         return List.of(
-                new Resource("GET", DRAIN, Access.READ, request -> resources.status()),
-                new Resource("POST", DRAIN, Access.OPERATE, resources::change),
-                new Resource("POST", UNDRAIN, Access.OPERATE, resources::change));
+                new Resource("GET", DRAIN, Access.READ, request -> status()),
+                new Resource("POST", DRAIN, Access.OPERATE, this::change),
+                new Resource("POST", UNDRAIN, Access.OPERATE, this::change));
     }
 
     private Reply status() {

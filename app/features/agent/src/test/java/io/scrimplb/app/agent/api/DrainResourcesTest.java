@@ -53,7 +53,7 @@ class DrainResourcesTest {
                         out -> {
                             throw new AssertionError("nobody asks for the status");
                         },
-                        DrainResources.of(() -> Optional.of(new DrainControl(reports, tracker)))));
+                        new DrainResources(() -> Optional.of(new DrainControl(reports, tracker))).resources()));
     }
 
     @AfterEach
