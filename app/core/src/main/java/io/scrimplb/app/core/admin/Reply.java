@@ -5,22 +5,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A complete response. Immutable. */
-public final class Reply implements HandlerResult {
+/**
+ * A complete response. Immutable.
+ *
+ * @param headers the headers to send in addition to the default response headers
+ */
+public record Reply(int status, String contentType, byte[] body, Map<String, String> headers) implements HandlerResult {
 
     public static final Reply BUSY =
             text(503, "too many requests are waiting; try again later").with("Retry-After", "1");
 
-    private final int status;
-    private final String contentType;
-    private final byte[] body;
-    private final Map<String, String> headers;
-
-    private Reply(int status, String contentType, byte[] body, Map<String, String> headers) {
-        this.status = status;
-        this.contentType = contentType;
-        this.body = body;
-        this.headers = Map.copyOf(headers);
+    public Reply {
+        headers = Map.copyOf(headers);
     }
 
     /**
@@ -75,22 +71,5 @@ public final class Reply implements HandlerResult {
         Map<String, String> more = new HashMap<>(headers);
         more.put(name, value);
         return new Reply(status, contentType, body, more);
-    }
-
-    public int status() {
-        return status;
-    }
-
-    String contentType() {
-        return contentType;
-    }
-
-    public byte[] body() {
-        return body;
-    }
-
-    /** Returns the headers to send in addition to the default response headers. */
-    public Map<String, String> headers() {
-        return headers;
     }
 }

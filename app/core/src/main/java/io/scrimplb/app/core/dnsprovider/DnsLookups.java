@@ -29,7 +29,7 @@ import org.xbill.DNS.Type;
 /**
  * The blocking DNS lookups needed for a DNS challenge. Names are in lower case and have no trailing dot. Thread-safe.
  */
-final class DnsLookups {
+record DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
     private static final int DNS_PORT = 53;
 
     /**
@@ -51,14 +51,6 @@ final class DnsLookups {
         ABSENT,
         /** The server is unreachable from this machine or is not authoritative for the zone. */
         NONE
-    }
-
-    private final Supplier<List<HostPort>> resolvers;
-    private final Transport transport;
-
-    DnsLookups(Supplier<List<HostPort>> resolvers, Transport transport) {
-        this.resolvers = resolvers;
-        this.transport = transport;
     }
 
     /**

@@ -6,17 +6,19 @@ import io.scrimplb.app.model.application.SleepConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Adjusts the user's application definitions to reflect runtime state. For example, a deploy may have moved an
  * application to another port, or an idle application may have been stopped. Load balancers see the adjusted
  * definitions. Immutable.
+ *
+ * @param awake the sleep-enabled applications that are currently serving
+ * @param starting the sleep-enabled applications that are waiting to pass a health check
  */
-public final class Overlay {
+public record Overlay(
+        Map<String, DeployRecord> records, Map<String, Extras> extras, Set<String> awake, Set<String> starting) {
     /**
      * The overlay used at startup, before any runtime state is known. It assumes that applications configured to stop
      * when idle ({@code sleep-after}) are currently stopped.
@@ -47,22 +49,6 @@ public final class Overlay {
      * @param hidden unannounced endpoints that must stay reachable for health checks or unfinished requests
      */
     public record Result(List<Application> announced, List<Application> hidden) {}
-
-    private final Map<String, DeployRecord> records;
-    private final Map<String, Extras> extras;
-    private final Set<String> awake;
-    private final Set<String> starting;
-
-    /**
-     * @param awake the sleep-enabled applications that are currently serving
-     * @param starting the sleep-enabled applications that are waiting to pass a health check
-     */
-    Overlay(Map<String, DeployRecord> records, Map<String, Extras> extras, Set<String> awake, Set<String> starting) {
-        this.records = records;
-        this.extras = extras;
-        this.awake = awake;
-        this.starting = starting;
-    }
 
     /**
      * Returns the settings for stopping an idle application. Returns empty unless all endpoints have the same sleep
@@ -130,19 +116,5 @@ public final class Overlay {
         return endpoint.at(
                         ownPort ? endpoint.applicationPort() : UNUSED_PORT, NamedEndpoint.of(Application.STOPPED, null))
                 .withoutLocal();
-    }
-
-    @Override
-    public boolean equals(@Nullable Object other) {
-        return other instanceof Overlay overlay
-                && records.equals(overlay.records)
-                && extras.equals(overlay.extras)
-                && awake.equals(overlay.awake)
-                && starting.equals(overlay.starting);
-    }
-
-    @Override
-    public int hashCode() {
-        return Objects.hash(records, extras, awake, starting);
     }
 }

@@ -19,16 +19,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** Serves the directory of one application. Thread-safe. */
-final class FileServer implements DirectoryServer {
-    private final Site site;
-    private final FileCache cache;
-    private final ApplicationProblem stall;
-
-    FileServer(Site site, FileCache cache, ApplicationProblem stall) {
-        this.site = site;
-        this.cache = cache;
-        this.stall = stall;
-    }
+record FileServer(Site site, FileCache cache, ApplicationProblem stall) implements DirectoryServer {
 
     @Override
     public void respond(Call given) {

@@ -10,14 +10,8 @@ import java.util.List;
  * Runs an operator-supplied program to create and remove machines. The startup script is passed on standard input,
  * because arguments are visible to other users.
  */
-final class CommandActuator implements Actuator {
+record CommandActuator(Path command) implements Actuator {
     private static final Duration LIMIT = Duration.ofMinutes(5);
-
-    private final Path command;
-
-    CommandActuator(Path command) {
-        this.command = command;
-    }
 
     @Override
     public void add(MachineOrder order) throws IOException {
