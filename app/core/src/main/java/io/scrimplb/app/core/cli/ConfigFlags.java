@@ -3,6 +3,7 @@ package io.scrimplb.app.core.cli;
 import io.scrimplb.app.core.config.Overrides;
 import io.scrimplb.app.core.config.application.ApplicationFlag;
 import io.scrimplb.app.core.config.load.LoadRequest;
+import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.List;
@@ -129,8 +130,9 @@ public final class ConfigFlags {
     }
 
     private ConfigFlags withAdminAddress(String description) {
-        adminAddress =
-                CommandSpecs.option(command, "HOST:PORT", description, Overrides::parseAdminAddress, "--admin-address");
+        OptionSpec option = CommandSpecs.text(
+                command, "--admin-address", "HOST:PORT", description, NetworkTypes.ADMIN_ADDRESS::parseFlag);
+        adminAddress = () -> CommandSpecs.value(option);
         return this;
     }
 

@@ -5,13 +5,11 @@ import io.scrimplb.app.core.config.application.ApplicationSchema;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;
 import io.scrimplb.app.model.schema.ConfigNode.Scalar;
 import io.scrimplb.app.model.schema.ConfigNode.Sequence;
 import io.scrimplb.app.model.schema.NetworkTypes;
-import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.membership.trust.Invitation;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -92,25 +90,10 @@ public record Overrides(
                     "takes an address or an invitation, not a token or a secret; to get an invitation, run 'scrimp"
                             + " invite' on a load balancer");
         }
-        return Invitation.hasPrefix(text) ? text : checked(NetworkTypes.HOST_OPTIONAL_PORT, text);
-    }
-
-    /**
-     * Validates the value of {@code --admin-address}.
-     *
-     * @throws IllegalArgumentException with a one-line message if the value is invalid
-     */
-    public static String parseAdminAddress(String text) {
-        return checked(NetworkTypes.ADMIN_ADDRESS, text);
-    }
-
-    private static String checked(ScalarType<?> type, String text) {
-        try {
-            type.parse(text);
-            return text;
-        } catch (BadValueException bad) {
-            throw new IllegalArgumentException(bad.reason(), bad);
+        if (!Invitation.hasPrefix(text)) {
+            NetworkTypes.HOST_OPTIONAL_PORT.parseFlag(text);
         }
+        return text;
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.scrimplb.app.core.config;
 
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
@@ -43,7 +42,7 @@ public final class TokenFlags {
             if (domain.equals(Claims.ANY_DOMAIN)) {
                 return ANY_DOMAIN;
             }
-            domains.add(parse(NetworkTypes.DOMAIN_OR_ADDRESS, domain));
+            domains.add(NetworkTypes.DOMAIN_OR_ADDRESS.parseFlag(domain));
         }
         return List.copyOf(domains);
     }
@@ -52,7 +51,7 @@ public final class TokenFlags {
     public static List<PortRange> ports(String text) {
         Set<PortRange> ports = new LinkedHashSet<>();
         for (String port : elements(text)) {
-            ports.add(parse(NetworkTypes.PORT_RANGE, port));
+            ports.add(NetworkTypes.PORT_RANGE.parseFlag(port));
         }
         return List.copyOf(ports);
     }
@@ -97,13 +96,13 @@ public final class TokenFlags {
     /** Parses addresses of load balancers, {@code host} or {@code host:port}, separated by commas. */
     public static List<Seed> hosts(String text) {
         return elements(text, "; omit the flag to use the addresses that the load balancers advertise").stream()
-                .map(host -> Seed.parse(parse(NetworkTypes.HOST_OPTIONAL_PORT, host), Seed.DEFAULT_PORT))
+                .map(host -> Seed.parse(NetworkTypes.HOST_OPTIONAL_PORT.parseFlag(host), Seed.DEFAULT_PORT))
                 .toList();
     }
 
     /** Parses the time for which the token is valid, from 1 s to 10 years. */
     public static Duration ttl(String text) {
-        return parse(TTL, text);
+        return TTL.parseFlag(text);
     }
 
     /**
@@ -126,13 +125,5 @@ public final class TokenFlags {
             elements.add(element.strip());
         }
         return elements;
-    }
-
-    private static <T> T parse(ScalarType<T> type, String text) {
-        try {
-            return type.parse(text);
-        } catch (BadValueException bad) {
-            throw new IllegalArgumentException(bad.reason(), bad);
-        }
     }
 }

@@ -136,6 +136,15 @@ public sealed interface ValueType<T> {
             return parser.parse(text);
         }
 
+        /** Like {@link #parse}, but throws an {@link IllegalArgumentException}, as the parsers of flags must. */
+        public T parseFlag(String text) {
+            try {
+                return parse(text);
+            } catch (BadValueException bad) {
+                throw new IllegalArgumentException(bad.reason(), bad);
+            }
+        }
+
         /** Converts a string to a value. */
         @FunctionalInterface
         public interface Parser<T> {

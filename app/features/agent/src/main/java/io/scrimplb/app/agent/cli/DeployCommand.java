@@ -16,7 +16,6 @@ import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.problem.QuotedText;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.routing.rollout.RolloutAction;
@@ -136,13 +135,7 @@ public record DeployCommand(CommandContext context) {
 
     private static OptionSpec option(
             CommandSpec spec, String flag, String label, String description, ScalarType<?> type) {
-        return CommandSpecs.text(spec, flag, label, description, text -> {
-            try {
-                return type.parse(text);
-            } catch (BadValueException bad) {
-                throw new IllegalArgumentException(bad.reason(), bad);
-            }
-        });
+        return CommandSpecs.text(spec, flag, label, description, type::parseFlag);
     }
 
     private static ObjectNode request(CommandSpec spec, List<OptionSpec> options, List<String> program) {
