@@ -148,8 +148,18 @@ public final class CommandSpecs {
         return Optional.ofNullable(option.getValue());
     }
 
-    /** Adds a positional argument and returns a supplier of its value. Optional arguments must be added last. */
-    public static Supplier<Optional<String>> argument(
+    /** Adds a required positional argument and returns a supplier of its value. */
+    public static Supplier<String> argument(CommandSpec spec, String label, String description) {
+        return positional(spec, label, true, description)::getValue;
+    }
+
+    /** Like {@link #argument}, for an argument that may be omitted. It must be added last. */
+    public static Supplier<Optional<String>> optionalArgument(CommandSpec spec, String label, String description) {
+        PositionalParamSpec argument = positional(spec, label, false, description);
+        return () -> Optional.ofNullable(argument.getValue());
+    }
+
+    private static PositionalParamSpec positional(
             CommandSpec spec, String label, boolean required, String description) {
         PositionalParamSpec argument = PositionalParamSpec.builder()
                 .paramLabel(label)
@@ -160,7 +170,7 @@ public final class CommandSpecs {
                 .description(description)
                 .build();
         spec.addPositional(argument);
-        return () -> Optional.ofNullable(argument.getValue());
+        return argument;
     }
 
     /** Adds an option whose value is validated by a parser but kept as a string. */

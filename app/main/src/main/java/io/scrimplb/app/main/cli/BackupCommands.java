@@ -62,13 +62,12 @@ record BackupCommands(CommandContext context) {
                 "You do not need to stop the processes. The file contains the cluster secret and",
                 "your private keys, so it is readable only by you. Keep it safe.");
         ConfigFlags flags = new ConfigFlags(spec);
-        Supplier<Optional<String>> file = CommandSpecs.argument(
+        Supplier<String> file = CommandSpecs.argument(
                 spec,
                 "FILE",
-                true,
                 "File to write, or - for standard output. An existing file is overwritten only if it is a backup");
         return CommandSpecs.runs(spec, () -> {
-            Path archive = Path.of(file.get().orElseThrow());
+            Path archive = Path.of(file.get());
             LoadedConfig loaded = context.locate(flags);
             List<Path> paths = paths(loaded);
             // Skip certificate files that are symlinks. Such links belong to the program that renews the certificate,
@@ -166,13 +165,13 @@ record BackupCommands(CommandContext context) {
                 "",
                 "Files are written to their original paths, so restore only your own backups.",
                 "Existing files are kept next to the restored ones.");
-        Supplier<Optional<String>> file =
-                CommandSpecs.argument(spec, "FILE", true, "File created by 'scrimp backup', or - for standard input");
+        Supplier<String> file =
+                CommandSpecs.argument(spec, "FILE", "File created by 'scrimp backup', or - for standard input");
         BooleanSupplier dryRun =
                 CommandSpecs.flag(spec, "Only checks the backup, and lists where its files would go", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             try {
-                Path archive = Path.of(file.get().orElseThrow());
+                Path archive = Path.of(file.get());
                 Backup backup = archive.equals(STANDARD_STREAM)
                         ? Backup.read(System.in, "standard input")
                         : Backup.read(archive);

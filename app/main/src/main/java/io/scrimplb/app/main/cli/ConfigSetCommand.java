@@ -35,7 +35,7 @@ record ConfigSetCommand(CommandContext context) {
                 "",
                 "The settings apply from the next start. With the package, 'sudo scrimp lb FLAGS'",
                 "saves the flags and applies them immediately.");
-        Supplier<Optional<String>> role = CommandSpecs.argument(spec, "ROLE", true, "lb or backend");
+        Supplier<String> role = CommandSpecs.argument(spec, "ROLE", "lb or backend");
         ConfigFlags flags = new ConfigFlags(spec)
                 .withJoin("Adds the address of a load balancer to join. An invitation cannot be saved. Repeatable")
                 .withAcme()
@@ -43,7 +43,7 @@ record ConfigSetCommand(CommandContext context) {
                 .withNoDocker()
                 .withTunnel();
         return CommandSpecs.runs(spec, () -> {
-            LoadRequest request = flags.request(Optional.of(parseRole(role.get().orElseThrow())));
+            LoadRequest request = flags.request(Optional.of(parseRole(role.get())));
             check(request);
             Path file = context.loader()
                     .find(flags.file())

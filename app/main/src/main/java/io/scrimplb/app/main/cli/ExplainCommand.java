@@ -30,11 +30,8 @@ record ExplainCommand(CommandContext context) {
                 "",
                 "Exits with 0 if the request would reach an application, and with 1 otherwise.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> url = CommandSpecs.argument(
-                spec,
-                "URL",
-                true,
-                "URL that starts with http://, https://, tcp:// or udp://. The default scheme is http://");
+        Supplier<String> url = CommandSpecs.argument(
+                spec, "URL", "URL that starts with http://, https://, tcp:// or udp://. The default scheme is http://");
         Supplier<Optional<String>> method = CommandSpecs.option(spec, "METHOD", "Default: GET", "-X", "--method");
         Supplier<List<String>> headers = CommandSpecs.repeatable(
                 spec, "'NAME: VALUE'", "Header of the request. Repeatable", text -> text, "-H", "--header");
@@ -42,7 +39,7 @@ record ExplainCommand(CommandContext context) {
                 CommandSpecs.option(spec, "ADDRESS", "IP address of the client. Default: 127.0.0.1", "--client");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the JSON response of the admin API", "--json");
         return CommandSpecs.runs(spec, () -> {
-            String asked = url.get().orElseThrow();
+            String asked = url.get();
             List<String> lines = headers.get();
             try {
                 HypotheticalRequest.of(asked, method.get().orElse("GET"), lines, InetAddress.getLoopbackAddress());

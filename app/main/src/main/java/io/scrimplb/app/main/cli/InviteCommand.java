@@ -37,8 +37,8 @@ record InviteCommand(CommandContext context) {
                 "",
                 "The machine gets its own credential, which is valid until 'scrimp revoke NAME'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> name = CommandSpecs.argument(
-                spec, "NAME", false, "Name of the machine in the cluster. Default: its host name");
+        Supplier<Optional<String>> name = CommandSpecs.optionalArgument(
+                spec, "NAME", "Name of the machine in the cluster. Default: its host name");
         // Maps each field of the admin API request to the option that supplies its value.
         Map<String, OptionSpec> options = new LinkedHashMap<>();
         options.put(

@@ -19,7 +19,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -106,13 +105,11 @@ record MemberCommands(CommandContext context) {
                 "A revoked machine loses its connections, tunnels and routes. If it knows the",
                 "cluster secret, the other members get a new secret.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> name = CommandSpecs.argument(
-                spec, "NAME", true, "A name or an id from 'scrimp members' or 'scrimp token list'");
+        Supplier<String> name =
+                CommandSpecs.argument(spec, "NAME", "A name or an id from 'scrimp members' or 'scrimp token list'");
         return CommandSpecs.runs(spec, () -> {
             ProcessApi process = context.loadBalancer(flags);
-            JsonNode answer = process.post(
-                    "/api/v1/revocations",
-                    new CredentialResources.Revocation(name.get().orElseThrow()));
+            JsonNode answer = process.post("/api/v1/revocations", new CredentialResources.Revocation(name.get()));
             CredentialResources.Revoked done = ProcessApi.bind(answer, CredentialResources.Revoked.class);
             context.out()
                     .println("Revoked " + done.revoked() + ": "

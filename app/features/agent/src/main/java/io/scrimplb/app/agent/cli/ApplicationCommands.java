@@ -36,8 +36,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
  * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}, which change the applications offered
@@ -75,9 +75,9 @@ public record ApplicationCommands(CommandContext context) {
                 "lists. To replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
+        Supplier<String> written = CommandSpecs.argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.runs(spec, () -> {
-            ApplicationFlag flag = parse(written.getValue());
+            ApplicationFlag flag = parse(written.get());
             String name = ApplicationVersion.nameIn(flag.name());
             AdminClient process = search(flags).one().orElseThrow();
             String refused = name + " was not added: ";
@@ -156,9 +156,9 @@ public record ApplicationCommands(CommandContext context) {
                 "The editor is $VISUAL or $EDITOR. The file is checked before it is saved. Exit",
                 "code 3 means that the file is invalid and the application was not changed.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
-            String name = QuotedText.line(named.getValue());
+            String name = QuotedText.line(named.get());
             String refused = name + " was not changed: ";
             ProcessSearch search = search(flags);
             for (AdminClient process : search.all()) {
@@ -295,9 +295,9 @@ public record ApplicationCommands(CommandContext context) {
                 "Requests in flight finish. New ones go to the application at /, if there is one.",
                 "The routes of a protected application answer 503 instead, until 'scrimp reopen'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
-            String name = QuotedText.line(named.getValue());
+            String name = QuotedText.line(named.get());
             String target = path(name);
             List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
@@ -348,20 +348,6 @@ public record ApplicationCommands(CommandContext context) {
             }
             return code;
         });
-    }
-
-    private static PositionalParamSpec argument(CommandSpec spec, String label, String description) {
-        PositionalParamSpec argument = PositionalParamSpec.builder()
-                .paramLabel(label)
-                .hideParamSyntax(true)
-                .index("0")
-                .arity("1")
-                .required(true)
-                .type(String.class)
-                .description(description)
-                .build();
-        spec.addPositional(argument);
-        return argument;
     }
 
     private ProcessSearch search(ConfigFlags flags) throws ConfigException {

@@ -48,7 +48,7 @@ public record DefinitionCommands(CommandContext context) {
                 "",
                 "Only a load balancer knows the settings that are in effect. Secrets are masked.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", false, "The application");
+        Supplier<Optional<String>> named = CommandSpecs.optionalArgument(spec, "NAME", "The application");
         BooleanSupplier defaults = CommandSpecs.flag(spec, "With NAME: also shows the defaults", "--all");
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints routes, targets and origins as JSON", "--json");
         return CommandSpecs.runs(spec, () -> {

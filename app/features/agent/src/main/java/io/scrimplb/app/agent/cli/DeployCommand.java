@@ -58,7 +58,7 @@ public record DeployCommand(CommandContext context) {
                 "restart command fails, its exit code is returned.");
         spec.usageMessage().abbreviateSynopsis(true);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
+        Supplier<String> application = CommandSpecs.argument(spec, "APP", "Name of the application");
         PositionalParamSpec command = PositionalParamSpec.builder()
                 .index("1..*")
                 .arity("0..*")
@@ -109,7 +109,7 @@ public record DeployCommand(CommandContext context) {
                 CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
         return CommandSpecs.runs(spec, () -> {
             List<String> program = List.of(Objects.requireNonNullElse(command.getValue(), new String[0]));
-            String name = application.get().orElseThrow();
+            String name = application.get();
             if (promote.getAsBoolean() || rollback.getAsBoolean()) {
                 String flag = promote.getAsBoolean() ? "--promote" : "--rollback";
                 CommandSpecs.refuseTogether(spec, "--promote", "--rollback");

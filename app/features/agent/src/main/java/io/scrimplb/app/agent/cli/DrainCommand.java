@@ -67,8 +67,8 @@ public record DrainCommand(CommandContext context) {
                 "Backend to drain, as shown by 'scrimp status'. Requires a load balancer on this machine."
                         + " The backend stays drained, even across restarts, until you use --undo",
                 "--backend");
-        Supplier<Optional<String>> application = CommandSpecs.argument(
-                spec, "APP", false, "Application to drain. Default: all applications on the machine");
+        Supplier<Optional<String>> application = CommandSpecs.optionalArgument(
+                spec, "APP", "Application to drain. Default: all applications on the machine");
         BooleanSupplier wait = CommandSpecs.flag(spec, "Waits until no request is in flight", "--wait");
         BooleanSupplier streams = CommandSpecs.flag(
                 spec, "Like --wait, but also waits for WebSockets and other streams to close", "--wait-for-streams");

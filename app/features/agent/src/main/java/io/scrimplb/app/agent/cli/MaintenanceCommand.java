@@ -35,15 +35,14 @@ public record MaintenanceCommand(CommandContext context) {
                 "Comma-separated addresses or networks that can still reach the application",
                 "--allow");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> named = CommandSpecs.argument(spec, "NAME", true, "The application");
-        Supplier<Optional<String>> state =
-                CommandSpecs.argument(spec, "on|off", true, "Turns maintenance mode on or off");
+        Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
+        Supplier<String> state = CommandSpecs.argument(spec, "on|off", "Turns maintenance mode on or off");
         return CommandSpecs.runs(spec, () -> {
-            String name = named.get().orElseThrow();
-            if (!List.of("on", "off").contains(state.get().orElseThrow())) {
+            String name = named.get();
+            if (!List.of("on", "off").contains(state.get())) {
                 throw new CommandFailure(ExitCode.USAGE, "specify 'on' or 'off' after the application name");
             }
-            boolean on = state.get().orElseThrow().equals("on");
+            boolean on = state.get().equals("on");
             ProcessApi balancer = context.loadBalancer(flags);
             String document = "/api/v1/config/applications/" + ProcessApi.encoded(name);
             // Fail if the application does not exist. However, let "off" clear the leftover settings of a removed

@@ -9,7 +9,6 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.io.Json;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
@@ -27,18 +26,17 @@ public record ReopenCommand(CommandContext context) {
                 "",
                 "Says what will become public, and asks first. 'scrimp status' lists closed routes.",
                 "A backend can reopen only what its own definitions protected.");
-        Supplier<Optional<String>> route =
-                CommandSpecs.argument(spec, "HOST|URL", true, "All closed routes of a host, or one route");
+        Supplier<String> route = CommandSpecs.argument(spec, "HOST|URL", "All closed routes of a host, or one route");
         BooleanSupplier yes = CommandSpecs.flag(spec, "Reopens without asking", "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         return CommandSpecs.runs(spec, () -> {
             ProcessApi process = ProcessApi.find(context.locate(flags));
-            reopen(process, route.get().orElseThrow(), "?dry-run=true").forEach(context.out()::println);
+            reopen(process, route.get(), "?dry-run=true").forEach(context.out()::println);
             context.out().flush();
             if (!yes.getAsBoolean() && !(context.interactive().getAsBoolean() && context.confirms("Reopen?"))) {
                 throw new CommandFailure("nothing was reopened; to go ahead, add --yes");
             }
-            reopen(process, route.get().orElseThrow(), "");
+            reopen(process, route.get(), "");
             context.out().println("Reopened.");
             return ExitCode.OK;
         });

@@ -76,7 +76,7 @@ public final class LogsCommand {
                 "No configuration is needed. Requests are kept in memory only, and are sampled",
                 "for busy applications. To write every request to a file, set access-log.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        this.application = CommandSpecs.argument(spec, "APP", false, "Shows only requests to this application");
+        this.application = CommandSpecs.optionalArgument(spec, "APP", "Shows only requests to this application");
         this.follow = CommandSpecs.flag(spec, "Keeps printing new requests until you press Ctrl-C", "-f", "--follow");
         this.errors = CommandSpecs.flag(
                 spec, "Shows only requests that got a status of 500 or more, or no complete response", "--errors");

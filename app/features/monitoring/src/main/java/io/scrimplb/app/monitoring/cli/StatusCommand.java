@@ -50,8 +50,8 @@ public record StatusCommand(CommandContext context) {
                 "'needs attention' means that one of the listed problems affects the application.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the complete status as JSON", "--json");
-        Supplier<Optional<String>> application = CommandSpecs.argument(
-                spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
+        Supplier<Optional<String>> application = CommandSpecs.optionalArgument(
+                spec, "APP", "Shows the routes, endpoints and last failures of this application");
         return CommandSpecs.runs(
                 spec, () -> show(ProcessApi.find(context.locate(flags)), application.get(), json.getAsBoolean()));
     }
