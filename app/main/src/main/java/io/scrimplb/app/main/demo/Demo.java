@@ -8,6 +8,7 @@ import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.feature.RunningRole;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
@@ -28,7 +29,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -243,10 +243,8 @@ public final class Demo implements RunningRole {
                 throw new IllegalStateException("the demo did not shut down cleanly", e);
             }
         }
-        try (var files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
+        try {
+            StateDirectory.deleteTree(directory);
         } catch (IOException e) {
             // Leftover files in the temporary directory are harmless.
         }

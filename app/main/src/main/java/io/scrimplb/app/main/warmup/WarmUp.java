@@ -11,6 +11,7 @@ import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
 import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.core.process.state.StateDirectory;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
@@ -34,7 +35,6 @@ import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +43,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
@@ -366,10 +365,6 @@ public final class WarmUp implements AutoCloseable {
     @Override
     public void close() throws IOException {
         application.close();
-        try (Stream<Path> files = Files.walk(directory)) {
-            for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                Files.deleteIfExists(file);
-            }
-        }
+        StateDirectory.deleteTree(directory);
     }
 }

@@ -19,7 +19,6 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipalLookupService;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -175,7 +174,7 @@ public final class Restoration {
         } finally {
             try {
                 for (Path stage : staged.values()) {
-                    delete(stage);
+                    StateDirectory.deleteTree(stage);
                 }
             } finally {
                 for (int i = taken.size() - 1; i >= 0; i--) {
@@ -234,14 +233,6 @@ public final class Restoration {
             Files.setAttribute(directory, MODE, mode);
             Files.setAttribute(directory, UID, owner);
         };
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> rest = Files.walk(directory)) {
-            for (Path path : rest.sorted(Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 
     /**

@@ -17,6 +17,7 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -330,5 +331,14 @@ public final class StateDirectory {
     /** Returns the logger. A constant would make every command initialize the logging library. */
     private static Logger log() {
         return LoggerFactory.getLogger(StateDirectory.class);
+    }
+
+    /** Deletes a directory with everything in it. Links are deleted, not followed. */
+    public static void deleteTree(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+                Files.deleteIfExists(path);
+            }
+        }
     }
 }

@@ -1,19 +1,18 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
+import io.scrimplb.app.core.process.state.StateDirectory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /**
  * Simulates machines by starting local processes. Linux only.
@@ -62,11 +61,7 @@ record ProcessActuator(Path directory) implements Actuator {
             throw new InterruptedIOException("the wait for " + name + " was interrupted");
         }
         if (Files.exists(directory.resolve(name))) {
-            try (Stream<Path> files = Files.walk(directory.resolve(name))) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
+            StateDirectory.deleteTree(directory.resolve(name));
         }
     }
 
