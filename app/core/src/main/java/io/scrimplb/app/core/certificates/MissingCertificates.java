@@ -82,10 +82,6 @@ public final class MissingCertificates {
     }
 
     private static Problem problem(List<String> missing) {
-        int rest = missing.size() - MAX_LISTED;
-        return CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg(
-                "domains",
-                String.join(", ", missing.subList(0, Math.min(MAX_LISTED, missing.size())))
-                        + (rest > 0 ? " and " + rest + " more" : "")));
+        return CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg("domains", Problem.listed(missing, MAX_LISTED)));
     }
 }

@@ -10,6 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Something that an operator has to fix. The API, the commands, the console and alerts all render this record. Create
@@ -256,6 +257,12 @@ public record Problem(
     public static String sentence(String summary, String message, String hint) {
         String separator = summary.isEmpty() || message.isEmpty() ? "" : ": ";
         return summary + separator + message + (hint.isEmpty() ? "" : " Hint: " + hint);
+    }
+
+    /** Lists the first {@code limit} values for a message, and says how many more there are. */
+    public static String listed(List<?> values, int limit) {
+        String first = values.stream().limit(limit).map(String::valueOf).collect(Collectors.joining(", "));
+        return values.size() > limit ? first + " and " + (values.size() - limit) + " more" : first;
     }
 
     @Override

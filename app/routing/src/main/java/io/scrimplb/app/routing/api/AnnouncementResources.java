@@ -242,7 +242,7 @@ public final class AnnouncementResources {
             message = "not served: "
                     + (problems.isEmpty() ? "not routed yet; try again in a few seconds" : problems.get(0));
         } else if (answers) {
-            message = "served at " + urls.get(0) + (urls.size() > 1 ? " and " + (urls.size() - 1) + " more" : "");
+            message = "served at " + Problem.listed(urls, 1);
         } else if (lease.failure().isEmpty()) {
             message = "not served: "
                     + (problems.isEmpty() ? "not checked yet; try again in a few seconds" : problems.get(0));

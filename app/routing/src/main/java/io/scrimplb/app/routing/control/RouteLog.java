@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.control;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.LogLimiter;
 import io.scrimplb.app.model.application.Route;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import java.time.Instant;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -76,11 +76,6 @@ final class RouteLog {
         if (application.forgottenAt() != null) {
             return routes.isEmpty() ? "no endpoint left" : "no endpoint left, answers 503";
         }
-        if (routes.isEmpty()) {
-            return "not routed";
-        }
-        String listed = routes.stream().limit(MAX_LISTED).map(Route::toString).collect(Collectors.joining(", "));
-        int rest = routes.size() - MAX_LISTED;
-        return "routed from " + listed + (rest > 0 ? " and " + rest + " more" : "");
+        return routes.isEmpty() ? "not routed" : "routed from " + Problem.listed(routes, MAX_LISTED);
     }
 }

@@ -8,7 +8,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Collects the problems of one plan, and which sources have to hear of them. */
 final class Findings {
@@ -55,7 +54,6 @@ final class Findings {
 
     /** Lists the first few values for a message, and says how many more there are. */
     static String listed(List<?> values) {
-        String first = values.stream().limit(MAX_LISTED).map(String::valueOf).collect(Collectors.joining(", "));
-        return values.size() > MAX_LISTED ? first + " and " + (values.size() - MAX_LISTED) + " more" : first;
+        return Problem.listed(values, MAX_LISTED);
     }
 }

@@ -10,6 +10,7 @@ import io.scrimplb.app.core.peers.Replication;
 import io.scrimplb.app.core.peers.Roster;
 import io.scrimplb.app.core.process.Worker;
 import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -258,7 +259,7 @@ public final class Bans implements Feature {
     }
 
     private static String text(List<Network> networks) {
-        return networks.get(0) + (networks.size() == 1 ? "" : " and " + (networks.size() - 1) + " more");
+        return Problem.listed(networks, 1);
     }
 
     /** Returns the number of active automatic bans, or of active operator bans if {@code automatically} is false. */

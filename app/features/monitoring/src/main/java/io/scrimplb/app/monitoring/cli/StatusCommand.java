@@ -8,6 +8,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.api.ClosedRouteResource;
 import io.scrimplb.app.routing.planner.ClosedRoute;
@@ -175,7 +176,7 @@ public record StatusCommand(CommandContext context) {
                     FigureText.rate(application.figures().errorsPerSecond()),
                     FigureText.time(application.figures().p50Seconds().orElse(Double.NaN)),
                     FigureText.time(application.figures().p99Seconds().orElse(Double.NaN)),
-                    places(application));
+                    Problem.listed(application.domains(), 1));
         }
         List<String> lines = table.lines();
         if (sorted.size() > MAX_ROWS) {
@@ -187,17 +188,13 @@ public record StatusCommand(CommandContext context) {
     private static List<String> offered(List<ApplicationEntry> applications) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
-                .forEach(application -> table.row(StatusSummary.nameAtBackend(application), places(application)));
+                .forEach(application ->
+                        table.row(StatusSummary.nameAtBackend(application), Problem.listed(application.domains(), 1)));
         List<String> lines = table.lines();
         if (applications.size() > MAX_ROWS) {
             lines.add(omitted(applications.size() - MAX_ROWS));
         }
         return lines;
-    }
-
-    private static String places(ApplicationEntry application) {
-        int more = application.domains().size() - 1;
-        return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
     }
 
     private static String backendSentence(Status fleet, List<ApplicationEntry> applications) {

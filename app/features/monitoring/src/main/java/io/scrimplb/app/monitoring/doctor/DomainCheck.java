@@ -26,7 +26,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 
 /** Checks whether the applications' domains resolve to a load balancer in this cluster. Stateless. */
 final class DomainCheck {
@@ -162,9 +161,7 @@ final class DomainCheck {
     }
 
     private static String list(List<String> names) {
-        int more = names.size() - MAX_LISTED;
-        return names.stream().limit(MAX_LISTED).collect(Collectors.joining(", "))
-                + (more > 0 ? " and " + more + " more" : "");
+        return Problem.listed(names, MAX_LISTED);
     }
 
     private static boolean sameFamily(InetAddress first, InetAddress other) {
