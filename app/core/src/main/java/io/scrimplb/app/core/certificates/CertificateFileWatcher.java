@@ -38,7 +38,6 @@ public final class CertificateFileWatcher implements AutoCloseable {
 
     private final CertificateRegistry registry;
     private final Duration interval;
-    private final Object lock = new Object();
     private Map<CertificateFile, WatchedCertificate> watched = Map.of();
     private Set<String> loggedDates = Set.of();
     private final Worker worker = Worker.named("certificates");
@@ -57,23 +56,19 @@ public final class CertificateFileWatcher implements AutoCloseable {
      * Replaces the set of watched files and reads them immediately. If a file's new content is unusable, the previous
      * certificate stays in use.
      */
-    public void follow(List<CertificateFile> files) {
-        synchronized (lock) {
-            Map<CertificateFile, WatchedCertificate> next = new LinkedHashMap<>();
-            files.forEach(file -> next.put(file, watched.getOrDefault(file, new WatchedCertificate(file))));
-            watched = next;
-            poll(true);
-            // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
-            // certificates, including those obtained through ACME.
-            polls.cancel();
-            polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
-        }
+    public synchronized void follow(List<CertificateFile> files) {
+        Map<CertificateFile, WatchedCertificate> next = new LinkedHashMap<>();
+        files.forEach(file -> next.put(file, watched.getOrDefault(file, new WatchedCertificate(file))));
+        watched = next;
+        poll(true);
+        // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
+        // certificates, including those obtained through ACME.
+        polls.cancel();
+        polls = worker.every(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
     }
 
-    private void tick() {
-        synchronized (lock) {
-            poll(false);
-        }
+    private synchronized void tick() {
+        poll(false);
     }
 
     private void poll(boolean atOnce) {

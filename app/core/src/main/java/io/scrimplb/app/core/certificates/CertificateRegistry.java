@@ -51,7 +51,6 @@ public final class CertificateRegistry {
     private static final int MAX_HOSTS = 100;
 
     private final Clock clock;
-    private final Object lock = new Object();
     private final Map<CertificateSource, List<CertificateEntry>> entries = new EnumMap<>(CertificateSource.class);
     private List<ChallengeSpec> challenges = List.of();
     /** The certificates most recently passed to the listener. */
@@ -71,55 +70,45 @@ public final class CertificateRegistry {
      * Sets the listener and calls it immediately. Later changes are reported in order, each on the thread that made the
      * change. The listener must not block.
      */
-    public void listen(Consumer<TlsMaterial> newListener) {
-        synchronized (lock) {
-            listener = newListener;
-            notifyListeners();
-        }
+    public synchronized void listen(Consumer<TlsMaterial> newListener) {
+        listener = newListener;
+        notifyListeners();
     }
 
     /**
      * Replaces one source's certificates, and notifies the listener if the combined list has changed. An expiry can
      * also count as a change, because expired certificates are listed last.
      */
-    public void replace(CertificateSource origin, List<CertificateEntry> now) {
-        synchronized (lock) {
-            entries.put(origin, List.copyOf(now));
-            TlsMaterial next = snapshot();
-            if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
-                notifyListeners();
-            }
+    public synchronized void replace(CertificateSource origin, List<CertificateEntry> now) {
+        entries.put(origin, List.copyOf(now));
+        TlsMaterial next = snapshot();
+        if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
+            notifyListeners();
         }
     }
 
-    public void challenges(Collection<ChallengeSpec> now) {
-        synchronized (lock) {
-            List<ChallengeSpec> next = List.copyOf(now);
-            if (!next.equals(challenges)) {
-                challenges = next;
-                notifyListeners();
-            }
+    public synchronized void challenges(Collection<ChallengeSpec> now) {
+        List<ChallengeSpec> next = List.copyOf(now);
+        if (!next.equals(challenges)) {
+            challenges = next;
+            notifyListeners();
         }
     }
 
-    public TlsMaterial material() {
-        synchronized (lock) {
-            return snapshot();
-        }
+    public synchronized TlsMaterial material() {
+        return snapshot();
     }
 
     /**
      * Returns the status of all certificates, including those that are wanted but have not been loaded or issued.
      * Certificates from files come first.
      */
-    public List<CertificateStatus> status() {
+    public synchronized List<CertificateStatus> status() {
         Instant now = clock.instant();
         List<CertificateStatus> shown = new ArrayList<>();
-        synchronized (lock) {
-            entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
-            if (selfSigned != null && snapshot().certificates().isEmpty() && shownLocal.isEmpty()) {
-                shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
-            }
+        entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
+        if (selfSigned != null && snapshot().certificates().isEmpty() && shownLocal.isEmpty()) {
+            shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
         }
         return shown;
     }
@@ -128,7 +117,7 @@ public final class CertificateRegistry {
     public Set<String> hostsOfValid(CertificateSource origin) {
         Instant now = clock.instant();
         List<CertificateSpec> there;
-        synchronized (lock) {
+        synchronized (this) {
             there = working(entries.getOrDefault(origin, List.of()));
         }
         Set<String> hosts = new HashSet<>();
@@ -142,12 +131,10 @@ public final class CertificateRegistry {
     }
 
     /** Records that an operator has fetched the root of the local CA. */
-    public void markLocalRootPublished() {
-        synchronized (lock) {
-            if (!localRootPublished) {
-                localRootPublished = true;
-                notifyListeners();
-            }
+    public synchronized void markLocalRootPublished() {
+        if (!localRootPublished) {
+            localRootPublished = true;
+            notifyListeners();
         }
     }
 
@@ -210,22 +197,20 @@ public final class CertificateRegistry {
                 .toList();
     }
 
-    private CertificateSpec selfSigned() {
-        synchronized (lock) {
-            CertificateSpec created = selfSigned;
-            if (created == null) {
-                Instant now = clock.instant();
-                created = SelfSignedCertificate.make(
-                        SELF_SIGNED,
-                        "Scrimp LB, self-signed",
-                        "self-signed.invalid",
-                        now.minus(SELF_SIGNED_BEFORE),
-                        now.plus(SELF_SIGNED_LIFETIME),
-                        none -> {});
-                selfSigned = created;
-            }
-            return created;
+    private synchronized CertificateSpec selfSigned() {
+        CertificateSpec created = selfSigned;
+        if (created == null) {
+            Instant now = clock.instant();
+            created = SelfSignedCertificate.make(
+                    SELF_SIGNED,
+                    "Scrimp LB, self-signed",
+                    "self-signed.invalid",
+                    now.minus(SELF_SIGNED_BEFORE),
+                    now.plus(SELF_SIGNED_LIFETIME),
+                    none -> {});
+            selfSigned = created;
         }
+        return created;
     }
 
     private static CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {

@@ -54,7 +54,6 @@ final class Mailbox {
         }
     }
 
-    private final Object lock = new Object();
     private List<Event> events = new ArrayList<>();
     /** The queued announcement of each member, by member ID. */
     private final Map<String, AnnouncementEvent> announcements = new HashMap<>();
@@ -62,64 +61,52 @@ final class Mailbox {
     private int clusterProblems;
     private boolean closed;
 
-    void view(ClusterView view) {
-        synchronized (lock) {
-            // Later announcements must be processed after this membership change. Mark the queued announcements, so
-            // that a later one cannot jump the queue by overwriting one of them.
-            announcements.values().forEach(event -> event.followedByView = true);
-            post(new ViewEvent(view));
-        }
+    synchronized void view(ClusterView view) {
+        // Later announcements must be processed after this membership change. Mark the queued announcements, so
+        // that a later one cannot jump the queue by overwriting one of them.
+        announcements.values().forEach(event -> event.followedByView = true);
+        post(new ViewEvent(view));
     }
 
-    void announced(Member member, Announcement announcement, MemberFacts facts) {
-        synchronized (lock) {
-            AnnouncementEvent waiting = announcements.get(member.id());
-            if (waiting != null) {
-                if (announcement.revision() < waiting.latest.revision()) {
-                    return;
-                }
-                if (!waiting.followedByView) {
-                    waiting.latest = announcement;
-                    waiting.facts = facts;
-                    return;
-                }
-                events.remove(waiting);
+    synchronized void announced(Member member, Announcement announcement, MemberFacts facts) {
+        AnnouncementEvent waiting = announcements.get(member.id());
+        if (waiting != null) {
+            if (announcement.revision() < waiting.latest.revision()) {
+                return;
             }
-            AnnouncementEvent event = new AnnouncementEvent(member, announcement, facts);
-            announcements.put(member.id(), event);
-            post(event);
-        }
-    }
-
-    void material(TlsMaterial material) {
-        synchronized (lock) {
-            // The new certificates supersede any that are still queued.
-            events.removeIf(MaterialEvent.class::isInstance);
-            post(new MaterialEvent(material));
-        }
-    }
-
-    void problemFound(ClusterProblem problem) {
-        synchronized (lock) {
-            if (clusterProblems < MAX_CLUSTER_PROBLEMS) {
-                clusterProblems++;
-                post(new ClusterProblemEvent(problem));
+            if (!waiting.followedByView) {
+                waiting.latest = announcement;
+                waiting.facts = facts;
+                return;
             }
+            events.remove(waiting);
+        }
+        AnnouncementEvent event = new AnnouncementEvent(member, announcement, facts);
+        announcements.put(member.id(), event);
+        post(event);
+    }
+
+    synchronized void material(TlsMaterial material) {
+        // The new certificates supersede any that are still queued.
+        events.removeIf(MaterialEvent.class::isInstance);
+        post(new MaterialEvent(material));
+    }
+
+    synchronized void problemFound(ClusterProblem problem) {
+        if (clusterProblems < MAX_CLUSTER_PROBLEMS) {
+            clusterProblems++;
+            post(new ClusterProblemEvent(problem));
         }
     }
 
-    void post(Event event) {
-        synchronized (lock) {
-            events.add(event);
-            lock.notifyAll();
-        }
+    synchronized void post(Event event) {
+        events.add(event);
+        notifyAll();
     }
 
-    void close() {
-        synchronized (lock) {
-            closed = true;
-            lock.notifyAll();
-        }
+    synchronized void close() {
+        closed = true;
+        notifyAll();
     }
 
     /**
@@ -141,27 +128,26 @@ final class Mailbox {
         return take(timeoutNanos, event -> !(event instanceof AnnouncementEvent || event instanceof OrderedEvent));
     }
 
-    private @Nullable List<Event> take(long timeoutNanos, Predicate<Event> wanted) throws InterruptedException {
+    private synchronized @Nullable List<Event> take(long timeoutNanos, Predicate<Event> wanted)
+            throws InterruptedException {
         long end = System.nanoTime() + timeoutNanos;
-        synchronized (lock) {
-            while (events.stream().noneMatch(wanted) && !closed) {
-                long left = end - System.nanoTime();
-                if (left <= 0) {
-                    break;
-                }
-                // Rounded up, since wait(0) waits forever, and waking up early would spin.
-                lock.wait(left / 1_000_000 + 1);
+        while (events.stream().noneMatch(wanted) && !closed) {
+            long left = end - System.nanoTime();
+            if (left <= 0) {
+                break;
             }
-            if (closed) {
-                return null;
-            }
-            List<Event> taken = new ArrayList<>();
-            List<Event> left = new ArrayList<>();
-            events.forEach(event -> (wanted.test(event) ? taken : left).add(event));
-            events = left;
-            announcements.values().removeIf(wanted);
-            clusterProblems = 0;
-            return taken;
+            // Rounded up, since wait(0) waits forever, and waking up early would spin.
+            wait(left / 1_000_000 + 1);
         }
+        if (closed) {
+            return null;
+        }
+        List<Event> taken = new ArrayList<>();
+        List<Event> left = new ArrayList<>();
+        events.forEach(event -> (wanted.test(event) ? taken : left).add(event));
+        events = left;
+        announcements.values().removeIf(wanted);
+        clusterProblems = 0;
+        return taken;
     }
 }
