@@ -44,8 +44,11 @@ public record CommandContext(
         }
     }
 
-    /** Asks the user a question on the terminal. Returns true only if the answer is "y" or "yes". */
+    /** Asks the user a question. Returns true only if there is a terminal and the answer is "y" or "yes". */
     public boolean confirms(String question) throws IOException {
+        if (!interactive.getAsBoolean()) {
+            return false;
+        }
         err.print(question + " [y/N] ");
         err.flush();
         String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();

@@ -194,7 +194,7 @@ public record ApplicationCommands(CommandContext context) {
                     throw failure(process, reply, refused);
                 }
                 context.err().println(reply.text());
-                if (!context.interactive().getAsBoolean() || !context.confirms("Edit it again?")) {
+                if (!context.confirms("Edit it again?")) {
                     throw new CommandFailure(ExitCode.CONFIGURATION, refused + "the application is unchanged");
                 }
             } catch (CommandFailure failure) {

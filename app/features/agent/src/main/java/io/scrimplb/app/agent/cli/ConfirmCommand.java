@@ -59,9 +59,7 @@ public record ConfirmCommand(CommandContext context) {
                 .toList();
         warnings.forEach(context.out()::println);
         context.out().flush();
-        if (!warnings.isEmpty()
-                && !(context.interactive().getAsBoolean()
-                        && context.confirms("Are the containers without that label public too?"))) {
+        if (!warnings.isEmpty() && !context.confirms("Are the containers without that label public too?")) {
             throw new CommandFailure("nothing was published; set docker.constraint and restart, or remove that label");
         }
         context.out().println("Traefik's labels will publish these routes:");
@@ -76,7 +74,7 @@ public record ConfirmCommand(CommandContext context) {
                 To keep a container private, first give it the label scrimp.enable=false.
                 """);
         context.out().flush();
-        if (!yes && !(context.interactive().getAsBoolean() && context.confirms("Publish these routes?"))) {
+        if (!yes && !context.confirms("Publish these routes?")) {
             throw new CommandFailure("nothing was published; to publish these routes, run 'scrimp confirm --yes'");
         }
         process.post(ConfirmationResources.PATH + "?revision=" + waiting.revision(), Json.object());

@@ -33,7 +33,7 @@ public record ReopenCommand(CommandContext context) {
             ProcessApi process = ProcessApi.find(context.locate(flags));
             reopen(process, route.get(), "?dry-run=true").forEach(context.out()::println);
             context.out().flush();
-            if (!yes.getAsBoolean() && !(context.interactive().getAsBoolean() && context.confirms("Reopen?"))) {
+            if (!yes.getAsBoolean() && !context.confirms("Reopen?")) {
                 throw new CommandFailure("nothing was reopened; to go ahead, add --yes");
             }
             reopen(process, route.get(), "");
