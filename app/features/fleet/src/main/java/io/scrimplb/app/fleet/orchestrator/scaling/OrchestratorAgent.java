@@ -5,7 +5,8 @@ import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.orchestrator.actuator.MachineOrder;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.HostLoadMeter;
-import io.scrimplb.app.routing.traffic.TrafficLoad;
+import io.scrimplb.app.routing.traffic.TrafficSample;
+import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -98,17 +99,24 @@ public final class OrchestratorAgent {
     synchronized LoadReport read(List<String> applications) {
         measureRates();
         Map<String, Double> figures = new HashMap<>(rates);
-        TrafficLoad.measure(traffic, applications).forEach((name, load) -> {
-            figures.put(LoadReport.key(name, Metric.REQUESTS), load.requestsPerSecond());
-            figures.put(LoadReport.key(name, Metric.CONNECTIONS), (double) load.inFlight());
-            figures.put(LoadReport.key(name, Metric.P99), 1e3 * load.p99Seconds());
-        });
+        Map<String, TrafficStats> all = new TrafficSample(traffic, System.nanoTime()).all();
+        applications.forEach(name -> addTraffic(figures, name, all.getOrDefault(name, new TrafficStats())));
+        addTraffic(figures, "", all.values().stream().reduce(new TrafficStats(), TrafficStats::add));
         // Unlike the per-application counts above, this total includes idle client connections.
         long connections = traffic.listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();
         figures.put(LoadReport.key("", Metric.CONNECTIONS), (double) connections);
         return new LoadReport(capacity, ready.getAsBoolean(), figures);
+    }
+
+    /** @param application empty for the traffic of all applications */
+    private static void addTraffic(Map<String, Double> figures, String application, TrafficStats stats) {
+        double p99Seconds =
+                stats.latencies().count() == 0 ? 0 : stats.latencies().percentile(0.99);
+        figures.put(LoadReport.key(application, Metric.REQUESTS), stats.requestsPerSecond());
+        figures.put(LoadReport.key(application, Metric.CONNECTIONS), (double) stats.inFlight());
+        figures.put(LoadReport.key(application, Metric.P99), 1e3 * p99Seconds);
     }
 
     private void measureRates() {
