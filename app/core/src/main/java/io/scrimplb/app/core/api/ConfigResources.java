@@ -1,6 +1,7 @@
 package io.scrimplb.app.core.api;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.core.admin.Access;
 import io.scrimplb.app.core.admin.AdminRequest;
@@ -231,7 +232,7 @@ public final class ConfigResources {
                     Optional.ofNullable(store.current().documents().get(key)).map(Document::current);
             ObjectNode before = current.map(RevisionJson::content).orElseGet(Json::object);
             Optional<String> basis = changes.basis(request, key, current);
-            ObjectNode after = MergePatch.apply(before, patch);
+            ObjectNode after = mergePatch(before, patch);
             try {
                 return changes.save(request, key, Optional.of(after.toString()), basis);
             } catch (StoreException e) {
@@ -240,6 +241,27 @@ public final class ConfigResources {
                 }
             }
         }
+    }
+
+    /**
+     * Returns a copy of {@code target} with a JSON merge patch (RFC 7396). A null value removes a field, and nested objects are merged
+     * recursively.
+     */
+    private static ObjectNode mergePatch(ObjectNode target, ObjectNode patch) {
+        ObjectNode merged = target.deepCopy();
+        patch.fields().forEachRemaining(entry -> {
+            JsonNode value = entry.getValue();
+            if (value.isNull()) {
+                merged.remove(entry.getKey());
+            } else if (value instanceof ObjectNode part) {
+                ObjectNode before =
+                        merged.get(entry.getKey()) instanceof ObjectNode object ? object : merged.objectNode();
+                merged.set(entry.getKey(), mergePatch(before, part));
+            } else {
+                merged.set(entry.getKey(), value);
+            }
+        });
+        return merged;
     }
 
     /**

@@ -13,6 +13,8 @@ import io.scrimplb.app.core.config.load.CertificateFiles;
 import io.scrimplb.app.core.config.load.LoadRequest;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -123,6 +125,28 @@ record ConfigCommands(CommandContext context) {
         });
     }
 
+    CommandSpec secret() {
+        CommandSpec spec = CommandSpecs.create(
+                "secret",
+                "Prints a new cluster secret, or rotates the current one.",
+                "",
+                "You need this only to set the secret yourself: 'scrimp lb' generates one,",
+                "and 'scrimp invite' adds machines without it.",
+                "",
+                "Example:  scrimp config secret > secret.txt",
+                "          SCRIMP_CLUSTER_SECRET_FILE=secret.txt scrimp lb",
+                "",
+                "Anyone who has the secret can do anything in the cluster. To limit what a",
+                "backend may do, invite it instead: scrimp invite --help");
+        return CommandSpecs.runs(spec, () -> {
+            context.out().println(ClusterSecret.generate().reveal());
+            context.hint("Give this secret to every member: as cluster-secret in its configuration, as"
+                    + " SCRIMP_CLUSTER_SECRET, or in a file named by SCRIMP_CLUSTER_SECRET_FILE. This command"
+                    + " does not save the secret.");
+            return ExitCode.OK;
+        });
+    }
+
     /**
      * Loads the file and validates it for the role that it specifies. If it has no role, only the rules common to both
      * roles are checked.
@@ -132,5 +156,38 @@ record ConfigCommands(CommandContext context) {
         return config.config().role().isEmpty()
                 ? config
                 : context.loader().load(new LoadRequest(named, config.config().role(), Overrides.NONE));
+    }
+
+    /**
+     * Answers {@code scrimp config show --query NAME} for the scripts in {@code app/dist/systemd}. Each answer is a single
+     * value, so the scripts do not have to parse human-readable output.
+     */
+    private record PackageQuery(LoadedConfig config) {
+        /** Returns the role whose configuration a query is about. */
+        static Role roleOf(String name) {
+            return switch (name) {
+                case "lb-engine" -> Role.LOAD_BALANCER;
+                case "backend-engine" -> Role.BACKEND;
+                default -> throw new CommandFailure(ExitCode.USAGE, "unknown query: " + name);
+            };
+        }
+
+        /**
+         * Returns the configured Docker socket, or {@code default} if none is configured. Returns
+         * {@code off} if container discovery is disabled.
+         */
+        String engine() {
+            return configured("docker.enabled").filter(Boolean::parseBoolean).isPresent()
+                    ? configured("docker.socket").orElse("default")
+                    : "off";
+        }
+
+        private Optional<String> configured(String path) {
+            return config.values().stream()
+                    .filter(value -> value.path().equals(path))
+                    .map(EffectiveValue::text)
+                    .filter(text -> !text.equals(EffectiveValue.NOT_SET))
+                    .findFirst();
+        }
     }
 }

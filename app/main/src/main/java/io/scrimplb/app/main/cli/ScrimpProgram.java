@@ -228,8 +228,8 @@ final class ScrimpProgram {
                         .addSubcommand("validate", new ConfigCommands(context).validate())
                         .addSubcommand(
                                 "secret",
-                                new SecretCommand(context)
-                                        .spec()
+                                new ConfigCommands(context)
+                                        .secret()
                                         .addSubcommand("rotate", new MemberCommands(context).rotate()));
             case "invite" -> new InviteCommand(context).spec();
             case "members" -> new MemberCommands(context).members();

@@ -19,6 +19,7 @@ import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -433,6 +434,31 @@ public final class VirtualIp implements Feature {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * A file for handing the virtual IP to a new process on the same host. The old process writes its last advertised state
+     * to the file, and the new process reads it.
+     */
+    private record HandoverFile(Path path) {
+        void write(VipAdvertisement last) throws IOException {
+            Files.writeString(path, VipAdvertisement.CODEC.encoder().apply(last));
+        }
+
+        /**
+         * Reads and deletes the virtual IP state left by the previous process. Returns empty if the file is missing, or is
+         * so old that another load balancer may have taken over the address.
+         */
+        Optional<VipAdvertisement> take() throws IOException {
+            if (!Files.exists(path)) {
+                return Optional.empty();
+            }
+            Duration age = Duration.between(Files.getLastModifiedTime(path).toInstant(), Instant.now());
+            String text = Files.readString(path);
+            Files.delete(path);
+            return Optional.of(VipAdvertisement.CODEC.decoder().decode(text))
+                    .filter(last -> age.abs().compareTo(Duration.ofNanos(VipElection.REPLACEMENT_NANOS)) < 0);
         }
     }
 }
