@@ -115,7 +115,6 @@ final class AppArchitectureTest {
                         "Watchdog",
                         "ProcessControl",
                         "QueuedAccessLog",
-                        "AdminServer",
                         "ResourceWorkers",
                         "DiskQueue",
                         "Terminal");

@@ -223,11 +223,9 @@ record AdminHandler(
                             (first, more) -> first + "," + more));
             return headers;
         }
-        for (String name : List.of("accept-encoding")) {
-            String value = request.headers().get(name);
-            if (value != null && value.length() <= MAX_HEADER_CHARS) {
-                headers.put(name, value);
-            }
+        String encodings = request.headers().get(HttpHeaderNames.ACCEPT_ENCODING);
+        if (encodings != null && encodings.length() <= MAX_HEADER_CHARS) {
+            headers.put("accept-encoding", encodings);
         }
         return headers;
     }

@@ -19,6 +19,7 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.app.core.process.ContainerBridges;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.transport.loop.FailFastLoops;
 import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
@@ -27,7 +28,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
@@ -35,7 +35,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -52,7 +51,6 @@ public final class AdminServer implements AutoCloseable {
     /** One thread each for the metrics and the status. The threads terminate when idle. */
     private static final int WORKERS = 2;
 
-    private static final long WORKER_IDLE_SECONDS = 30;
     /**
      * The size of the kernel's accept queue. It exceeds the server's connection limit, so that all clients can connect
      * at once.
@@ -64,7 +62,7 @@ public final class AdminServer implements AutoCloseable {
 
     private final EventLoopGroup loop =
             new FailFastLoops(1, new DefaultThreadFactory("scrimp-admin", true), NioIoHandler.newFactory());
-    private final ThreadPoolExecutor workers = workers();
+    private final ThreadPoolExecutor workers = ResourceWorkers.newThreads("scrimp-admin-work", WORKERS);
     private final ResourceWorkers resourceWorkers = new ResourceWorkers();
     private final ResourceTable table;
     private final List<Channel> channels = new CopyOnWriteArrayList<>();
@@ -158,18 +156,6 @@ public final class AdminServer implements AutoCloseable {
         return bound;
     }
 
-    private static ThreadPoolExecutor workers() {
-        ThreadPoolExecutor workers = new ThreadPoolExecutor(
-                WORKERS,
-                WORKERS,
-                WORKER_IDLE_SECONDS,
-                TimeUnit.SECONDS,
-                new LinkedBlockingQueue<>(),
-                new DefaultThreadFactory("scrimp-admin-work", true));
-        workers.allowCoreThreadTimeOut(true);
-        return workers;
-    }
-
     /**
      * Returns the bound TCP address, with the actual port if port 0 was configured. The server must be listening on
      * TCP.
@@ -191,13 +177,7 @@ public final class AdminServer implements AutoCloseable {
         if (endpoint.isUnresolved() || endpoint.getPort() != bound.getPort()) {
             return false;
         }
-        InetAddress host;
-        try {
-            // Converts an IPv4-mapped address to IPv4 and removes any zone ID.
-            host = InetAddress.getByAddress(endpoint.getAddress().getAddress());
-        } catch (UnknownHostException impossible) {
-            throw new AssertionError(impossible);
-        }
+        InetAddress host = IpLiteral.fromBytes(endpoint.getAddress().getAddress());
         return host.isAnyLocalAddress()
                 || host.equals(bound.getAddress())
                 || (bound.getAddress().isAnyLocalAddress() && HostAddresses.isLocal(host));

@@ -60,6 +60,19 @@ final class ResourceWorkers implements AutoCloseable {
         others.threads.shutdownNow();
     }
 
+    /** Creates a pool whose threads start on demand and end when they are idle. */
+    static ThreadPoolExecutor newThreads(String name, int count) {
+        var threads = new ThreadPoolExecutor(
+                count,
+                count,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new DefaultThreadFactory(name, true));
+        threads.allowCoreThreadTimeOut(true);
+        return threads;
+    }
+
     private record Task(Runnable work, int bodyBytes) {}
 
     /** The requests of one client. */
@@ -82,14 +95,7 @@ final class ResourceWorkers implements AutoCloseable {
             this.threadsPerName = threadsPerName;
             this.maxPerName = maxPerName;
             // Idle threads terminate.
-            threads = new ThreadPoolExecutor(
-                    THREADS,
-                    THREADS,
-                    IDLE_SECONDS,
-                    TimeUnit.SECONDS,
-                    new LinkedBlockingQueue<>(),
-                    new DefaultThreadFactory(name, true));
-            threads.allowCoreThreadTimeOut(true);
+            threads = newThreads(name, THREADS);
         }
 
         synchronized boolean execute(String name, Task task) {

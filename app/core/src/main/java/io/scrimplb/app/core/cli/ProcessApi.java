@@ -137,7 +137,7 @@ public record ProcessApi(AdminClient client) {
     }
 
     @FunctionalInterface
-    private interface Question {
+    public interface Question {
         AdminClient.Reply ask() throws IOException;
     }
 

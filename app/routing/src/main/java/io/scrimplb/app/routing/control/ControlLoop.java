@@ -445,15 +445,12 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     }
 
     private void report(MemberChange change) {
-        LOG.info("{} {}: {}", roleText(change), change.handle(), change.event().label());
+        LOG.info(
+                "{} {}: {}",
+                change.role() == Role.BACKEND ? "backend" : "load balancer",
+                change.handle(),
+                change.event().label());
         output.memberChanged(change);
-    }
-
-    private static String roleText(MemberChange change) {
-        return switch (change.role()) {
-            case LOAD_BALANCER -> "load balancer";
-            case BACKEND -> "backend";
-        };
     }
 
     private List<SpecProblem> swap() {

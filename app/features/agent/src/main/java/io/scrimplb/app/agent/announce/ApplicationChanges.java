@@ -478,10 +478,10 @@ public final class ApplicationChanges implements MembershipEvents {
         // The load balancer checks an inquiry only for conflicts between routes and listening ports, so a dummy
         // endpoint address will do. The real one may not be known yet, for example if its host name has not been
         // resolved.
-        Application wanted = definition;
-        return wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
-                ? wanted
-                : wanted.at(1, null);
+
+        return definition.endpoint() == null && Objects.equals(definition.listenPort(), definition.applicationPort())
+                ? definition
+                : definition.at(1, null);
     }
 
     /** Repeats an inquiry until it is answered or times out. A {@code SERVING} inquiry also waits for the routes. */

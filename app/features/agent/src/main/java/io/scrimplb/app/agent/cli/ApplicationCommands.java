@@ -99,7 +99,7 @@ public record ApplicationCommands(CommandContext context) {
                     options.apply(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
             var request = new AddRequest(flag.text(), Optional.of(keys.changes()), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
-            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, body(request));
+            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, Json.text(request));
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
@@ -184,7 +184,7 @@ public record ApplicationCommands(CommandContext context) {
                 context.out().println(name + " is unchanged");
                 return ExitCode.OK;
             }
-            String request = body(new EditRequest(text, Optional.of(definition.revision())));
+            String request = Json.text(new EditRequest(text, Optional.of(definition.revision())));
             try {
                 AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
@@ -225,10 +225,6 @@ public record ApplicationCommands(CommandContext context) {
 
     private static String path(String name) {
         return LocalApplicationResources.PATH + "/" + ProcessApi.encoded(name);
-    }
-
-    private static String body(Record request) {
-        return Json.text(request);
     }
 
     private void printSaved(AdminClient process, String name, AdminClient.Reply reply)

@@ -5,7 +5,6 @@ import io.scrimplb.app.agent.api.DeployResources;
 import io.scrimplb.app.agent.api.DrainResources;
 import io.scrimplb.app.agent.api.DrainResources.Progress;
 import io.scrimplb.app.core.cli.AdminClient;
-import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -250,12 +249,7 @@ public record DrainCommand(CommandContext context) {
                 : "no response from " + String.join(", ", names) + ", so requests may still be in flight";
     }
 
-    @FunctionalInterface
-    private interface Question {
-        Reply ask() throws IOException;
-    }
-
-    private static Progress ask(AdminClient backend, Question question) {
+    private static Progress ask(AdminClient backend, ProcessApi.Question question) {
         try {
             return ProcessApi.bind(backend.requireOk(question.ask()).json(), Progress.class);
         } catch (JsonProcessingException e) {

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
-import java.util.Locale;
+import io.scrimplb.io.KebabCase;
 
 /** The machine-readable incident kinds that alerts contain. */
 enum IncidentKind {
@@ -15,8 +15,6 @@ enum IncidentKind {
     /** Any other problem. */
     PROBLEM;
 
-    private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
-
     static IncidentKind of(Problem problem) {
         return switch (problem.subject().kind() + ' ' + problem.state()) {
             case Subject.APPLICATION + ' ' + Problem.DOWN -> APPLICATION_LOST;
@@ -27,6 +25,6 @@ enum IncidentKind {
     }
 
     String label() {
-        return label;
+        return KebabCase.of(this);
     }
 }

@@ -100,6 +100,7 @@ public record StatusCommand(CommandContext context) {
         if (!applications.isEmpty()) {
             out.println();
             (fleet.isBackend() ? offered(applications) : applications(fleet, applications)).forEach(out::println);
+            more(applications, out);
         }
         out.println();
         TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
@@ -178,11 +179,7 @@ public record StatusCommand(CommandContext context) {
                     FigureText.time(application.figures().p99Seconds().orElse(Double.NaN)),
                     Problem.listed(application.domains(), 1));
         }
-        List<String> lines = table.lines();
-        if (sorted.size() > MAX_ROWS) {
-            lines.add(omitted(sorted.size() - MAX_ROWS));
-        }
-        return lines;
+        return table.lines();
     }
 
     private static List<String> offered(List<ApplicationEntry> applications) {
@@ -190,11 +187,7 @@ public record StatusCommand(CommandContext context) {
         first(applications)
                 .forEach(application ->
                         table.row(StatusSummary.nameAtBackend(application), Problem.listed(application.domains(), 1)));
-        List<String> lines = table.lines();
-        if (applications.size() > MAX_ROWS) {
-            lines.add(omitted(applications.size() - MAX_ROWS));
-        }
-        return lines;
+        return table.lines();
     }
 
     private static String backendSentence(Status fleet, List<ApplicationEntry> applications) {

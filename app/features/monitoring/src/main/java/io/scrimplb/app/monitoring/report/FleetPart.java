@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import java.util.Locale;
+import io.scrimplb.io.KebabCase;
 
 /**
  * The parts of a load balancer's state that can be queried. The parts that are not long lists all come from one
@@ -36,7 +36,7 @@ public enum FleetPart {
     /** The load of the load balancer's machine, and the number of requests in flight to each member. */
     MACHINES;
 
-    private final String label = name().toLowerCase(Locale.ROOT).replace('_', '-');
+    private final String label = KebabCase.of(this);
 
     /** Returns this constant's name as written in peer messages and JSON responses. */
     public String label() {

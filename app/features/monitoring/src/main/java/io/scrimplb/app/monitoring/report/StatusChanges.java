@@ -226,7 +226,7 @@ final class StatusChanges {
         Set<String> known = texts(before);
         Set<String> now = texts(after);
         for (Problem problem : after.problems()) {
-            if (!hasOwnEvent(problem) && !known.contains(text(problem))) {
+            if (!hasOwnEvent(problem) && !known.contains(problem.identity())) {
                 events.add(new ClusterEvent(
                         problem.severity() == Problem.Severity.ERROR
                                 ? ClusterEvent.Severity.ERROR
@@ -237,18 +237,14 @@ final class StatusChanges {
             }
         }
         for (Problem problem : before.problems()) {
-            if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
+            if (!hasOwnEvent(problem) && !now.contains(problem.identity())) {
                 events.add(ClusterEvent.info("problem-ended", Target.of(problem), "solved: " + problem.message()));
             }
         }
     }
 
     private static Set<String> texts(Status status) {
-        return status.problems().stream().map(StatusChanges::text).collect(Collectors.toSet());
-    }
-
-    private static String text(Problem problem) {
-        return problem.identity();
+        return status.problems().stream().map(Problem::identity).collect(Collectors.toSet());
     }
 
     /**
