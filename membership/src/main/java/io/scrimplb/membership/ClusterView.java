@@ -30,4 +30,11 @@ public record ClusterView(Member self, List<Member> members, Set<String> suspect
     public int count(Role role) {
         return (int) members.stream().filter(member -> member.role() == role).count();
     }
+
+    /** Returns the load balancers among the members, in the same order. */
+    public List<Member> loadBalancers() {
+        return members.stream()
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .toList();
+    }
 }

@@ -128,9 +128,8 @@ public record ClusterAddress(
      * address.
      */
     static boolean seesOtherHosts(ClusterView view) {
-        return view.members().stream()
-                .anyMatch(member -> member.role() == Role.LOAD_BALANCER
-                        && !member.address().getAddress().isLoopbackAddress());
+        return view.loadBalancers().stream()
+                .anyMatch(member -> !member.address().getAddress().isLoopbackAddress());
     }
 
     /**

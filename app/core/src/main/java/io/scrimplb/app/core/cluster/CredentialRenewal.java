@@ -103,10 +103,7 @@ public final class CredentialRenewal implements AutoCloseable {
         TunnelPort port = joined == null ? null : joined.tunnels().orElse(null);
         return joined == null || port == null
                 ? List.of()
-                : joined.view().members().stream()
-                        .filter(member -> member.role() == Role.LOAD_BALANCER)
-                        .map(port::addressOf)
-                        .toList();
+                : joined.view().loadBalancers().stream().map(port::addressOf).toList();
     }
 
     private void unknownAuthority(InetSocketAddress address) {

@@ -3,7 +3,6 @@ package io.scrimplb.app.core.peers;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -27,9 +26,7 @@ public record PeerView(Member self, List<Member> all, Set<String> suspected, Lis
      * @param before the peers in the previous view
      */
     public static PeerView of(ClusterView cluster, List<Member> before) {
-        List<Member> all = cluster.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .toList();
+        List<Member> all = cluster.loadBalancers();
         Set<String> suspected = all.stream()
                 .map(Member::id)
                 .filter(cluster.suspected()::contains)

@@ -66,7 +66,7 @@ final class BackendStatus implements MembershipEvents {
     @Override
     public void viewChanged(ClusterView view) {
         refusals.viewChanged(view);
-        if (view.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER)) {
+        if (!view.loadBalancers().isEmpty()) {
             searching.set(List.of());
         }
     }

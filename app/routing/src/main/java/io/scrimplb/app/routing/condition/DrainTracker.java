@@ -5,7 +5,6 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -58,9 +57,7 @@ public final class DrainTracker {
             answers.keySet().forEach(id -> departed.put(id, gone));
         }
         departed.keySet().removeIf(id -> view.member(id).isEmpty());
-        loadBalancers = view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .toList();
+        loadBalancers = view.loadBalancers();
         answers.keySet().removeIf(id -> view.member(id).isEmpty());
         notifyAll();
     }

@@ -2,7 +2,6 @@ package io.scrimplb.app.routing.local;
 
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
-import io.scrimplb.membership.Role;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
@@ -39,9 +38,8 @@ public final class LoadBalancerAddresses {
      */
     public static Set<InetAddress> of(Membership cluster) {
         Set<InetAddress> addresses = new HashSet<>();
-        for (Member member : cluster.view().members()) {
-            if (member.role() == Role.LOAD_BALANCER
-                    && !member.equals(cluster.view().self())) {
+        for (Member member : cluster.view().loadBalancers()) {
+            if (!member.equals(cluster.view().self())) {
                 addresses.add(member.address().getAddress());
                 cluster.seedAddress(member).ifPresent(addresses::add);
                 cluster.tunnels()

@@ -296,7 +296,7 @@ public final class Announcer implements Feature, MembershipEvents {
 
     private boolean isAlone() {
         Optional<Membership> joined = audience.membership();
-        return joined.isPresent() && joined.get().view().members().size() == 1;
+        return joined.isPresent() && joined.get().view().alone();
     }
 
     /** Tells the load balancers which directories and Unix sockets are unusable, if that has changed. */

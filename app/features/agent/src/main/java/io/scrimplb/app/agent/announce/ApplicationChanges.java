@@ -522,17 +522,11 @@ public final class ApplicationChanges implements MembershipEvents {
     private void inquire(Inquiry inquiry, int round) {
         cluster.get().ifPresent(joined -> {
             ClusterView view = joined.view();
-            List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : loadBalancers(view);
+            List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : view.loadBalancers();
             if (!asked.isEmpty()) {
                 joined.inquire(asked.get(round % asked.size()).id(), inquiry);
             }
         });
-    }
-
-    private static List<Member> loadBalancers(ClusterView view) {
-        return view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .toList();
     }
 
     private @Nullable Placement poll(long untilNanos) throws RefusedException {
@@ -604,7 +598,7 @@ public final class ApplicationChanges implements MembershipEvents {
         for (int round = 1; System.nanoTime() - end < 0; round++) {
             Set<Long> awaited = new HashSet<>();
             for (Member balancer :
-                    cluster.get().map(joined -> loadBalancers(joined.view())).orElse(List.of())) {
+                    cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of())) {
                 long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
                 if (!received.containsKey(number)) {
                     awaited.add(number);

@@ -3,7 +3,6 @@ package io.scrimplb.app.fleet.tree;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.transport.address.NetworkSet;
 import io.scrimplb.seed.address.HostAddresses;
@@ -54,8 +53,7 @@ public final class ParentAddresses {
      *     {@link io.scrimplb.membership.Membership#seedAddress}
      */
     public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
-        Set<InetAddress> next = view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
+        Set<InetAddress> next = view.loadBalancers().stream()
                 .flatMap(member -> Stream.concat(
                         Stream.ofNullable(member.address().getAddress()), seedAddress.apply(member).stream()))
                 .collect(Collectors.toSet());

@@ -11,7 +11,6 @@ import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.Role;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,7 +40,7 @@ final class ParentProblems {
 
     synchronized void viewChanged(ClusterView view) {
         refusals.viewChanged(view);
-        boolean found = view.members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER);
+        boolean found = !view.loadBalancers().isEmpty();
         missing = found ? Optional.empty() : missing.or(() -> Optional.of(noParent()));
     }
 

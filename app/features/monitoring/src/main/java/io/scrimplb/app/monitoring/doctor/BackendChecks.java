@@ -11,7 +11,6 @@ import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
-import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.transport.Prober.Result;
 import java.net.InetSocketAddress;
@@ -61,8 +60,7 @@ public final class BackendChecks {
     }
 
     private static List<Problem> cluster(Snapshot snapshot) {
-        List<String> balancers = snapshot.view().members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
+        List<String> balancers = snapshot.view().loadBalancers().stream()
                 .map(member -> member.name() + " at " + AddressText.of(member.address()))
                 .toList();
         return List.of(

@@ -212,9 +212,7 @@ public record LoadBalancerChecks(
                 .flatMap(NetworkInterface::inetAddresses)
                 .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
                 .forEach(own::add);
-        members.get().members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .forEach(member -> own.add(member.address().getAddress()));
+        members.get().loadBalancers().forEach(member -> own.add(member.address().getAddress()));
         try {
             // A domain is also set up correctly if it points to a seed address. The seed list may contain the load
             // balancers' public addresses, which need not appear on any network interface.

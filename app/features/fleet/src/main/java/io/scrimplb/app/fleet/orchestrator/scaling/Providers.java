@@ -82,9 +82,8 @@ record Providers(
     }
 
     private static List<String> seeds(ClusterView view) {
-        return view.members().stream()
-                .filter(member ->
-                        member.role() == Role.LOAD_BALANCER && !view.suspected().contains(member.id()))
+        return view.loadBalancers().stream()
+                .filter(member -> !view.suspected().contains(member.id()))
                 .limit(MAX_SEEDS)
                 .map(member -> AddressText.of(member.address()))
                 .toList();
