@@ -177,6 +177,7 @@ public final class AdminServer implements AutoCloseable {
         if (endpoint.isUnresolved() || endpoint.getPort() != bound.getPort()) {
             return false;
         }
+        // Converts an IPv4-mapped address to IPv4 and removes any zone ID.
         InetAddress host = IpLiteral.fromBytes(endpoint.getAddress().getAddress());
         return host.isAnyLocalAddress()
                 || host.equals(bound.getAddress())

@@ -49,20 +49,8 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
      * @throws StoreException if the request's {@code If-Match} header names a different revision
      */
     Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
-        check(expected(request, key), key, read);
+        Edit.checkExpected(key, expected(request, key), read);
         return Optional.of(read.map(Revision::id).orElse(Edit.NO_DOCUMENT));
-    }
-
-    private static void check(Optional<String> expected, DocumentKey key, Optional<Revision> read)
-            throws StoreException {
-        boolean exists = read.isPresent() && read.get().content().isPresent();
-        String id = read.map(Revision::id).orElse(Edit.NO_DOCUMENT);
-        if (expected.isPresent()
-                && !expected.get().equals(id)
-                && (exists || !expected.get().equals(Edit.NO_DOCUMENT))) {
-            throw read.map(StoreException::changed)
-                    .orElseGet(() -> new StoreException(StoreException.Kind.CHANGED, "there is no document " + key));
-        }
     }
 
     /**
@@ -85,9 +73,9 @@ record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
             Configuration candidate = before.with(candidate(edit, before));
             // A dry run is not saved, so the store does not validate it. Run the same checks here, so that a dry run
             // reports the same errors as a real change.
-            check(
-                    expected,
+            Edit.checkExpected(
                     key,
+                    expected,
                     Optional.ofNullable(before.documents().get(key)).map(Document::current));
             List<String> problems = rules.newProblems(before, candidate);
             if (!problems.isEmpty()) {

@@ -4,6 +4,7 @@ import io.scrimplb.app.core.config.ClusterConfig;
 import io.scrimplb.app.core.config.ScrimpConfig;
 import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
@@ -14,7 +15,6 @@ import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -149,11 +149,8 @@ public record ClusterAddress(
 
     /** Returns the wildcard address of the same IP family as the advertised address. Defaults to IPv4. */
     private static InetAddress everyAddressLike(@Nullable InetAddress advertised) {
-        try {
-            return InetAddress.getByName(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4);
-        } catch (UnknownHostException e) {
-            throw new IllegalStateException("unexpected DNS lookup for an IP address", e);
-        }
+        return IpLiteral.parse(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4)
+                .orElseThrow();
     }
 
     private static InetAddress resolve(String resolver, Role role) throws StartException {

@@ -27,9 +27,7 @@ public record Edit(
      * @throws StoreException if a different revision was expected, or the content or comment is invalid
      */
     public Optional<String> checkedContent(Optional<Revision> current) throws StoreException {
-        if (expected.isPresent()) {
-            checkExpected(expected.get(), current);
-        }
+        checkExpected(key, expected, current);
         if (comment.length() > MAX_COMMENT_CHARS || author.length() > MAX_AUTHOR_CHARS) {
             throw new StoreException(
                     StoreException.Kind.INVALID,
@@ -42,7 +40,13 @@ public record Edit(
         }
     }
 
-    private void checkExpected(String id, Optional<Revision> current) throws StoreException {
+    /** Fails unless a document has the expected revision. Passes if none is expected. */
+    public static void checkExpected(DocumentKey key, Optional<String> expected, Optional<Revision> current)
+            throws StoreException {
+        if (expected.isEmpty()) {
+            return;
+        }
+        String id = expected.get();
         if (id.equals(NO_DOCUMENT)) {
             if (current.isPresent() && current.get().content().isPresent()) {
                 throw StoreException.changed(current.get());

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the load of this host. Not thread-safe.
@@ -108,7 +107,7 @@ public final class HostLoadMeter {
 
     private double cpu() {
         String head = head(stat);
-        Matcher line = CPU.matcher(head == null ? "" : head);
+        Matcher line = CPU.matcher(head);
         if (!line.lookingAt()) {
             return system.getCpuLoad();
         }
@@ -132,8 +131,8 @@ public final class HostLoadMeter {
     /** Returns the used and total memory in bytes. */
     private long[] memory() {
         String head = head(memory);
-        Matcher total = TOTAL.matcher(head == null ? "" : head);
-        Matcher available = AVAILABLE.matcher(head == null ? "" : head);
+        Matcher total = TOTAL.matcher(head);
+        Matcher available = AVAILABLE.matcher(head);
         if (total.find() && available.find()) {
             long all = Long.parseLong(total.group(1));
             return new long[] {Math.max(0, all - Long.parseLong(available.group(1))) * 1024, all * 1024};
@@ -142,11 +141,11 @@ public final class HostLoadMeter {
         return new long[] {Math.max(0, all - system.getFreeMemorySize()), all};
     }
 
-    private static @Nullable String head(Path file) {
+    private static String head(Path file) {
         try (InputStream in = new FileInputStream(file.toFile())) {
             return new String(in.readNBytes(HEAD_BYTES), StandardCharsets.US_ASCII);
         } catch (IOException e) {
-            return null;
+            return "";
         }
     }
 }

@@ -55,6 +55,11 @@ public record EndpointStatus(
                 && !facts.containsKey(EndpointFact.UNHEALTHY);
     }
 
+    /** Returns whether the endpoint is draining or disabled. */
+    public boolean isOutOfService() {
+        return facts.containsKey(EndpointFact.DRAINING) || facts.containsKey(EndpointFact.DISABLED);
+    }
+
     /**
      * Returns whether the endpoint can serve clients. An endpoint that is only asleep or paused for a deploy counts
      * too, because requests can wait for it.

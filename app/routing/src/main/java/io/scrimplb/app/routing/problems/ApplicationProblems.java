@@ -117,7 +117,7 @@ final class ApplicationProblems {
                         && failing.isEmpty()
                         && refusal.isPresent()
                         && endpoints.stream()
-                                .noneMatch(judged -> EndpointFindings.isOutOfService(judged.endpoint())))) {
+                                .noneMatch(judged -> judged.endpoint().isOutOfService()))) {
             lost.remove(name);
             refusal.ifPresent(why -> found.set(
                     found.indexOf(why),
@@ -154,7 +154,7 @@ final class ApplicationProblems {
             found.add(down(name, explained.isEmpty() ? List.of(withoutEndpoint(name, missed, machines)) : explained));
         } else {
             endpoints.stream()
-                    .filter(judged -> EndpointFindings.isOutOfService(judged.endpoint()))
+                    .filter(judged -> judged.endpoint().isOutOfService())
                     .findFirst()
                     .ifPresent(judged -> found.add(down(
                             name,
@@ -176,7 +176,7 @@ final class ApplicationProblems {
 
     private static boolean works(Assessment judged) {
         return judged.cause().isEmpty()
-                && !EndpointFindings.isOutOfService(judged.endpoint())
+                && !judged.endpoint().isOutOfService()
                 && !judged.endpoint().facts().containsKey(EndpointFact.WAITING);
     }
 

@@ -108,7 +108,7 @@ final class EndpointFindings {
                 }
             }
         }
-        if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
+        if (endpoint.isOutOfService() || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
             return new Assessment(named, Optional.empty(), notes, isOnBackend(endpoint));
         }
         boolean unfit = isUnfit(endpoint);
@@ -180,11 +180,6 @@ final class EndpointFindings {
     /** Returns the endpoint failures found so far, to be passed on to the next evaluation. */
     Map<String, Failure> failures() {
         return failures;
-    }
-
-    static boolean isOutOfService(EndpointStatus endpoint) {
-        return endpoint.facts().containsKey(EndpointFact.DRAINING)
-                || endpoint.facts().containsKey(EndpointFact.DISABLED);
     }
 
     /** Returns the endpoint's port, or 0 if it has none. */

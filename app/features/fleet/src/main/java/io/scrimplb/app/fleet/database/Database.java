@@ -4,6 +4,7 @@ import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Properties;
@@ -16,6 +17,9 @@ import org.slf4j.LoggerFactory;
 /** Opens connections to the primary server of a database. Immutable. */
 public final class Database {
     private static final int MAX_ERROR_CHARS = 300;
+
+    /** Number of rows fetched into memory at a time. */
+    private static final int FETCH_ROWS = 200;
 
     /**
      * Keeps the JDBC driver's logger alive. If it were garbage collected, it would be recreated with the default log
@@ -99,5 +103,14 @@ public final class Database {
                 .replaceFirst("^(ERROR|FATAL): ", "")
                 .replaceFirst("\\.( Check that .*)?$", "");
         return QuotedText.printable(line.substring(0, Math.min(line.length(), MAX_ERROR_CHARS)));
+    }
+
+    public static PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(sql);
+        statement.setFetchSize(FETCH_ROWS);
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
     }
 }

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.store.DocumentContent;
 import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Edit;
 import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.app.model.problem.QuotedText;
 import java.sql.Connection;
@@ -28,9 +29,6 @@ import org.slf4j.LoggerFactory;
 final class ChangeLog {
     /** The minimum schema version that this class requires. */
     static final int SCHEMA_VERSION = 1;
-
-    /** Number of rows fetched into memory at a time. */
-    private static final int FETCH_ROWS = 200;
 
     private static final int MAX_REASON_CHARS = 300;
     private static final String OF_DOCUMENT =
@@ -96,7 +94,7 @@ final class ChangeLog {
 
     /** Returns the position of the last change whose serial is at most {@code upTo}. */
     static Mirror.Position position(Connection connection, long upTo) throws SQLException {
-        try (PreparedStatement query = prepare(
+        try (PreparedStatement query = Database.prepare(
                         connection,
                         "SELECT serial, revision FROM scrimp.changes WHERE serial <= ? ORDER BY serial DESC LIMIT 1",
                         upTo);
@@ -107,7 +105,7 @@ final class ChangeLog {
 
     private Mirror readAfter(Connection connection, Mirror base, Mirror.Position end) throws SQLException {
         Mirror.Builder next = base.next();
-        try (PreparedStatement query = prepare(
+        try (PreparedStatement query = Database.prepare(
                         connection,
                         "SELECT * FROM scrimp.changes c WHERE serial > ? AND serial = (SELECT serial FROM scrimp.changes"
                                 + " WHERE kind = c.kind AND name = c.name ORDER BY number DESC, serial DESC LIMIT 1)"
@@ -141,7 +139,7 @@ final class ChangeLog {
     }
 
     private Optional<Revision> lastValid(Connection connection, DocumentKey key) throws SQLException {
-        try (PreparedStatement query = prepare(connection, OF_DOCUMENT, key.kind(), key.name());
+        try (PreparedStatement query = Database.prepare(connection, OF_DOCUMENT, key.kind(), key.name());
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 Revision revision = change(rows).revision();
@@ -191,7 +189,8 @@ final class ChangeLog {
     /** Returns the latest revisions of a document exactly as they were written, newest first. */
     static List<Revision> history(Connection connection, DocumentKey key, int limit) throws SQLException {
         List<Revision> revisions = new ArrayList<>();
-        try (PreparedStatement query = prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
+        try (PreparedStatement query =
+                        Database.prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 revisions.add(change(rows).revision());
@@ -214,7 +213,7 @@ final class ChangeLog {
             throws SQLException {
         // This transaction locks out all other writers. Send it in one round trip, so that a hang in this process
         // cannot leave the lock held.
-        try (PreparedStatement call = prepare(
+        try (PreparedStatement call = Database.prepare(
                 connection,
                 "SELECT set_config('lock_timeout', ?, true); SELECT * FROM scrimp.save(?, ?, nullif(?, ''), ?, ?, ?)",
                 Long.toString(lockWait.toMillis()),
@@ -244,14 +243,5 @@ final class ChangeLog {
                         row.getString("author"),
                         row.getTimestamp("changed_at").toInstant(),
                         row.getString("comment")));
-    }
-
-    static PreparedStatement prepare(Connection connection, String sql, Object... values) throws SQLException {
-        PreparedStatement statement = connection.prepareStatement(sql);
-        statement.setFetchSize(FETCH_ROWS);
-        for (int i = 0; i < values.length; i++) {
-            statement.setObject(i + 1, values[i]);
-        }
-        return statement;
     }
 }

@@ -128,7 +128,7 @@ final class ChangeLogFollower {
     private void probe() {
         try {
             connection.repeatable(open -> {
-                try (PreparedStatement notify = ChangeLog.prepare(open, "SELECT pg_notify(?, '')", probes)) {
+                try (PreparedStatement notify = Database.prepare(open, "SELECT pg_notify(?, '')", probes)) {
                     return notify.execute();
                 }
             });

@@ -6,6 +6,7 @@ import io.scrimplb.app.core.store.DocumentKey;
 import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.core.store.StoreException;
 import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.fleet.database.Database;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -116,7 +117,7 @@ public final class StoreMaintenance {
     }
 
     private static void append(Connection owner, Revision revision) throws SQLException {
-        try (PreparedStatement insert = ChangeLog.prepare(
+        try (PreparedStatement insert = Database.prepare(
                 owner,
                 "INSERT INTO scrimp.changes (serial, kind, name, revision, number, parents, content, author, changed_at,"
                         + " comment) SELECT coalesce(max(serial), 0) + 1, ?, ?, ?, ?, ?, nullif(?, ''), ?, ?, ?"
@@ -135,7 +136,7 @@ public final class StoreMaintenance {
     }
 
     private static void put(Connection owner, Revision current) throws SQLException {
-        try (PreparedStatement call = ChangeLog.prepare(
+        try (PreparedStatement call = Database.prepare(
                 owner,
                 "SELECT scrimp.put_document(?, ?, nullif(?, ''))",
                 current.key().kind(),
@@ -224,7 +225,7 @@ public final class StoreMaintenance {
                 .toArray();
         // An old revision may be deleted only if a valid one has replaced it. The query therefore ignores revisions
         // that were written after the validation above.
-        try (PreparedStatement delete = ChangeLog.prepare(
+        try (PreparedStatement delete = Database.prepare(
                 owner,
                 "DELETE FROM scrimp.changes c USING (SELECT kind, name, max(number) AS number FROM scrimp.changes"
                         + " WHERE serial <= ? AND now() - changed_at >= make_interval(days => ?) GROUP BY kind, name) kept"

@@ -90,9 +90,9 @@ final class EndpointCheck {
                     // problem.
                     continue;
                 }
-                if (isWanted(endpoint) && (endpoint.isInTunnel() || endpoint.isLocalTarget())) {
+                if (!endpoint.isOutOfService() && (endpoint.isInTunnel() || endpoint.isLocalTarget())) {
                     results.put(endpoint.address(), Result.LISTENING);
-                } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
+                } else if (!endpoint.isOutOfService() && tried.size() < MAX_ENDPOINTS) {
                     tried.put(address, endpoint.address());
                 }
             }
@@ -135,12 +135,6 @@ final class EndpointCheck {
                 : found;
     }
 
-    /** Returns whether the endpoint is in service, meaning neither draining nor disabled. */
-    private static boolean isWanted(EndpointStatus endpoint) {
-        return !endpoint.facts().containsKey(EndpointFact.DRAINING)
-                && !endpoint.facts().containsKey(EndpointFact.DISABLED);
-    }
-
     /** Counts the applications that have an endpoint with one of the given results. */
     private static long count(
             List<ApplicationStatus> applications, Map<String, Result> results, EnumSet<Result> wanted) {
@@ -160,7 +154,7 @@ final class EndpointCheck {
         for (EndpointStatus endpoint : application.endpoints()) {
             Result result = result(endpoint, results);
             InetSocketAddress address = endpoint.socketAddress();
-            if (address != null && result != null && result != Result.LISTENING && isWanted(endpoint)) {
+            if (address != null && result != null && result != Result.LISTENING && !endpoint.isOutOfService()) {
                 to.add(EndpointProblems.unreachable(name, endpoint.label(), address, false, result == Result.REFUSED));
             }
         }

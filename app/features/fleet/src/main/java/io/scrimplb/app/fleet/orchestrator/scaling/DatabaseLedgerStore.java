@@ -95,22 +95,15 @@ final class DatabaseLedgerStore implements LedgerStore, AutoCloseable {
             checked = true;
         }
         if (writing.isPresent()) {
-            try (PreparedStatement write = open.prepareStatement(WRITE)) {
-                write.setString(1, Json.text(writing.get()));
-                write.setString(2, cluster);
-                write.setString(3, self);
-                write.setLong(4, writing.get().version().term());
-                write.setLong(5, writing.get().version().serial() - 1);
+            Ledger.Version version = writing.get().version();
+            try (PreparedStatement write = Database.prepare(
+                    open, WRITE, Json.text(writing.get()), cluster, self, version.term(), version.serial() - 1)) {
                 write.executeUpdate();
             }
         }
-        try (PreparedStatement renew = open.prepareStatement(RENEW)) {
-            renew.setString(1, cluster);
-            renew.setString(2, self);
-            renew.setLong(3, LEASE_MILLIS);
-            try (ResultSet row = renew.executeQuery()) {
-                return row.next() ? Optional.of(ledger(row)) : Optional.empty();
-            }
+        try (PreparedStatement renew = Database.prepare(open, RENEW, cluster, self, LEASE_MILLIS);
+                ResultSet row = renew.executeQuery()) {
+            return row.next() ? Optional.of(ledger(row)) : Optional.empty();
         }
     }
 
