@@ -249,7 +249,7 @@ public final class ConfigResources {
      */
     private static ObjectNode mergePatch(ObjectNode target, ObjectNode patch) {
         ObjectNode merged = target.deepCopy();
-        patch.fields().forEachRemaining(entry -> {
+        patch.properties().forEach(entry -> {
             JsonNode value = entry.getValue();
             if (value.isNull()) {
                 merged.remove(entry.getKey());

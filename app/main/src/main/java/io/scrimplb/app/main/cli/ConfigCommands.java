@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Implements {@code scrimp config validate}, {@code show} and {@code schema}. */
+/** Implements {@code scrimp config validate}, {@code show}, {@code schema} and {@code secret}. */
 record ConfigCommands(CommandContext context) {
     CommandSpec validate() {
         CommandSpec spec = CommandSpecs.create(
