@@ -15,6 +15,9 @@ import java.util.function.ToLongFunction;
  * @param key returns an entry's key, which is never empty
  * @param version returns a number that changes whenever the entry changes, such as a timestamp or a {@link #hash}. It
  *     is used to detect that two copies differ, not to decide which is newer
+ * @param interval how often to send the table's checksums, which let peers detect missed changes
+ * @param timeout how long to wait for a peer's response. This also limits how long an unresponsive peer can delay a
+ *     load balancer that is fetching the table at startup
  * @param maxEntryChars the maximum length of an encoded entry
  */
 public record TableDefinition<V>(
@@ -23,7 +26,8 @@ public record TableDefinition<V>(
         Function<V, String> key,
         ToLongFunction<V> version,
         Fetch fetch,
-        Timing timing,
+        Duration interval,
+        Duration timeout,
         int maxEntryChars) {
     /** Maximum length of a batch of entries. Leaves 2,000 characters for the message header. */
     static final int BATCH_CHARS = Topic.MAX_CHARS - 2_000;
@@ -47,15 +51,6 @@ public record TableDefinition<V>(
         EVERYTHING
     }
 
-    /**
-     * The timing of table synchronization.
-     *
-     * @param interval how often to send the table's checksums, which let peers detect missed changes
-     * @param timeout how long to wait for a peer's response. This also limits how long an unresponsive peer can delay a
-     *     load balancer that is fetching the table at startup
-     */
-    public record Timing(Duration interval, Duration timeout) {}
-
     /** Defines a table whose entries are records, encoded as one JSON object per line. */
     public static <V extends Record> TableDefinition<V> of(String name, Class<V> type, Function<V, String> key) {
         return of(name, Codec.of(type).lines(), key);
@@ -72,26 +67,25 @@ public record TableDefinition<V>(
      */
     public static <V> TableDefinition<V> of(
             String name, Codec<List<V>> codec, Function<V, String> key, ToLongFunction<V> version) {
-        Timing timing = new Timing(Duration.ofSeconds(10), Duration.ofSeconds(5));
-        return new TableDefinition<>(name, codec, key, version, Fetch.DIFFERENCES, timing, Topic.MAX_CHARS);
+        Duration interval = Duration.ofSeconds(10);
+        Duration timeout = Duration.ofSeconds(5);
+        return new TableDefinition<>(name, codec, key, version, Fetch.DIFFERENCES, interval, timeout, Topic.MAX_CHARS);
     }
 
     public TableDefinition<V> withFetch(Fetch selection) {
-        return new TableDefinition<>(name, codec, key, version, selection, timing, maxEntryChars);
+        return new TableDefinition<>(name, codec, key, version, selection, interval, timeout, maxEntryChars);
     }
 
     public TableDefinition<V> withInterval(Duration interval) {
-        return new TableDefinition<>(
-                name, codec, key, version, fetch, new Timing(interval, timing.timeout()), maxEntryChars);
+        return new TableDefinition<>(name, codec, key, version, fetch, interval, timeout, maxEntryChars);
     }
 
     public TableDefinition<V> withTimeout(Duration timeout) {
-        return new TableDefinition<>(
-                name, codec, key, version, fetch, new Timing(timing.interval(), timeout), maxEntryChars);
+        return new TableDefinition<>(name, codec, key, version, fetch, interval, timeout, maxEntryChars);
     }
 
     public TableDefinition<V> withMaxEntryChars(int chars) {
-        return new TableDefinition<>(name, codec, key, version, fetch, timing, chars);
+        return new TableDefinition<>(name, codec, key, version, fetch, interval, timeout, chars);
     }
 
     /** Returns a 64-bit hash that is the same in every process. It is not cryptographic. */

@@ -144,7 +144,7 @@ final class TableExchange<V> {
         this.worker = worker;
         String name = definition.name();
         Duration resendInterval =
-                Collections.min(List.of(definition.timing().timeout().dividedBy(ATTEMPTS), MAX_RESEND_INTERVAL));
+                Collections.min(List.of(definition.timeout().dividedBy(ATTEMPTS), MAX_RESEND_INTERVAL));
         this.pushes = peers.topic(name, definition.codec());
         this.offers = peers.topic(name + "-offer", Codec.of(Digest.class));
         this.digestQuestion = new Question<>(name + "-digest", Codec.of(DigestRequest.class), Codec.of(Digest.class))
@@ -300,7 +300,7 @@ final class TableExchange<V> {
     private void updateOfferTimer() {
         boolean needed = !others.isEmpty();
         if (needed && offerTimer == null) {
-            offerTimer = worker.every(definition.timing().interval(), this::repair);
+            offerTimer = worker.every(definition.interval(), this::repair);
         } else if (!needed && offerTimer != null) {
             offerTimer.cancel();
             offerTimer = null;
@@ -531,7 +531,7 @@ final class TableExchange<V> {
          * untrusted for a moment, until its credential has been verified.
          */
         private void retryUntilTrusted() {
-            Duration timeout = definition.timing().timeout();
+            Duration timeout = definition.timeout();
             if (running.get(peer.id()) != this) {
                 return;
             }
@@ -545,12 +545,7 @@ final class TableExchange<V> {
         }
 
         private <Q, A> void ask(Question<Q, A> question, Q request, Consumer<A> next) {
-            var unused = peers.ask(
-                            question,
-                            List.of(peer.id()),
-                            request,
-                            definition.timing().timeout(),
-                            worker)
+            var unused = peers.ask(question, List.of(peer.id()), request, definition.timeout(), worker)
                     .thenAccept(answers -> runStep(
                             () -> Optional.ofNullable(answers.get(peer.id())).ifPresentOrElse(next, this::end)));
         }

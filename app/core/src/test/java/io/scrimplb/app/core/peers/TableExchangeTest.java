@@ -195,7 +195,7 @@ final class TableExchangeTest {
         List<String> topics = new ArrayList<>();
         fleet.network.tap(message -> topics.add(message.topic()));
 
-        fleet.run(definition.timing().interval().toMillis());
+        fleet.run(definition.interval().toMillis());
 
         assertThat(topics).filteredOn(topic -> topic.startsWith("rows")).hasSize(messages);
     }

@@ -219,7 +219,7 @@ class EnrollmentTest {
         assertThat(lb2.store.table().isRevoked(machine.id())).isFalse();
 
         network.lose(message -> false);
-        worker.advance(CredentialTable.DEFINITION.timing().interval());
+        worker.advance(CredentialTable.DEFINITION.interval());
         network.leave("one");
         network.leave("two");
         lb2.files.close();
@@ -336,7 +336,7 @@ class EnrollmentTest {
         assertThat(lb2.store.table().all()).hasSizeLessThanOrEqualTo(2 * CredentialTable.MAX_ENTRIES);
 
         clock.advance(EnrollmentService.TOKEN_MACHINE_LIFE.plus(CredentialTable.KEEP_EXPIRED));
-        worker.advance(CredentialTable.DEFINITION.timing().interval());
+        worker.advance(CredentialTable.DEFINITION.interval());
         assertThat(lb2.store.table().all()).extracting(IssuedCredential::id).containsExactly(invited.id());
     }
 
@@ -356,6 +356,6 @@ class EnrollmentTest {
                         .limit(machines)
                         .toList(),
                 Set.of()));
-        worker.advance(CredentialTable.DEFINITION.timing().interval());
+        worker.advance(CredentialTable.DEFINITION.interval());
     }
 }

@@ -385,7 +385,7 @@ class BansTest {
         pass(Duration.ofSeconds(4));
         assertThat(b.context.isCaughtUp()).isTrue();
         network.lose(message -> false);
-        pass(BanStore.DEFINITION.timing().interval().multipliedBy(2));
+        pass(BanStore.DEFINITION.interval().multipliedBy(2));
         assertThat(b.refuses(CLIENT)).isTrue();
     }
 

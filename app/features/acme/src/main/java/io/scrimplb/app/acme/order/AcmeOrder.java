@@ -32,8 +32,18 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs one ACME order to completion (RFC 8555, 7.4), either from the start or from where another load balancer left
  * off. May block for minutes. An interrupt stops the order, which can be resumed later.
+ *
+ * @param record the history of earlier certificate orders for {@code host}
+ * @param predecessor the certificate being renewed, or empty if there is none
+ * @param urgent whether that certificate is near its end. None of our own checks then prevents the order
  */
-final class AcmeOrder {
+record AcmeOrder(
+        OrderContext context,
+        String host,
+        HostRecord record,
+        PendingKeys keys,
+        Optional<IssuedCertificate> predecessor,
+        boolean urgent) {
     private static final Logger LOG = LoggerFactory.getLogger(AcmeOrder.class);
 
     /**
@@ -87,33 +97,6 @@ final class AcmeOrder {
         void keepOnly(Set<String> hosts) {
             keys.keySet().retainAll(hosts);
         }
-    }
-
-    private final OrderContext context;
-    private final String host;
-    private final HostRecord record;
-    private final PendingKeys keys;
-    private final Optional<IssuedCertificate> predecessor;
-    private final boolean urgent;
-
-    /**
-     * @param record the history of earlier certificate orders for {@code host}
-     * @param predecessor the certificate being renewed, or empty if there is none
-     * @param urgent whether that certificate is near its end. None of our own checks then prevents the order
-     */
-    AcmeOrder(
-            OrderContext context,
-            String host,
-            HostRecord record,
-            PendingKeys keys,
-            Optional<IssuedCertificate> predecessor,
-            boolean urgent) {
-        this.urgent = urgent;
-        this.context = context;
-        this.host = host;
-        this.record = record;
-        this.keys = keys;
-        this.predecessor = predecessor;
     }
 
     /**

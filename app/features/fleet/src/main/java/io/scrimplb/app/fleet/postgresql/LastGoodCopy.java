@@ -5,6 +5,9 @@ import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.scrimplb.app.core.process.Difference;
 import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.DocumentContent;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.Revision;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
@@ -14,7 +17,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -47,6 +52,51 @@ final class LastGoodCopy {
     private record Head(@JsonUnwrapped Mirror.Position position, long digest, Optional<String> base) {
         Head(Mirror mirror, Optional<String> base) {
             this(mirror.position(), mirror.digest(), base);
+        }
+    }
+
+    /** A document, as a line of a saved file. */
+    private record Line(
+            String document,
+            long serial,
+            Optional<String> refusal,
+            @JsonUnwrapped Optional<InForce> inForce) {
+        static Line of(Mirror.Entry entry) {
+            return new Line(
+                    entry.key().toString(),
+                    entry.serial(),
+                    entry.refusal(),
+                    entry.inForce().map(InForce::of));
+        }
+
+        Mirror.Entry toEntry() {
+            DocumentKey key = DocumentKey.parse(document);
+            return new Mirror.Entry(key, serial, inForce.map(revision -> revision.toRevision(key)), refusal);
+        }
+    }
+
+    @Json.EpochMillis
+    private record InForce(
+            String id,
+            long number,
+            List<String> parents,
+            Optional<String> content,
+            String author,
+            Instant time,
+            String comment) {
+        static InForce of(Revision revision) {
+            return new InForce(
+                    revision.id(),
+                    revision.number(),
+                    revision.parents(),
+                    revision.content(),
+                    revision.author(),
+                    revision.time(),
+                    revision.comment());
+        }
+
+        Revision toRevision(DocumentKey key) {
+            return new Revision(id, key, number, parents, content.map(DocumentContent::compact), author, time, comment);
         }
     }
 
@@ -102,7 +152,7 @@ final class LastGoodCopy {
             }
             Mirror.Builder entries = onto.next();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                entries.put(MirrorJson.read(line));
+                entries.put(Json.read(line, Line.class).toEntry());
             }
             return entries.build(head.position(), head.digest()).orElseThrow(IllegalArgumentException::new);
         }
@@ -114,7 +164,7 @@ final class LastGoodCopy {
 
     private static String text(Head head, Collection<Mirror.Entry> entries) {
         StringBuilder text = new StringBuilder(Json.text(head)).append('\n');
-        entries.forEach(entry -> text.append(MirrorJson.write(entry)).append('\n'));
+        entries.forEach(entry -> text.append(Json.text(Line.of(entry))).append('\n'));
         return text.toString();
     }
 

@@ -147,9 +147,6 @@ final class JsonLineFormat implements LineFormat {
     }
 
     static @Nullable String address(@Nullable InetSocketAddress address) {
-        if (address == null) {
-            return null;
-        }
-        return AddressText.of(address);
+        return address == null ? null : AddressText.of(address);
     }
 }

@@ -8,7 +8,6 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot;
 import io.prometheus.metrics.model.snapshots.SummarySnapshot.SummaryDataPointSnapshot;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,13 +19,13 @@ final class MetricFamily {
 
     private final String name;
     private final String help;
-    private final String[] labelNames;
+    private final List<String> labelNames;
     private final Map<List<String>, double[]> series = new LinkedHashMap<>();
 
     MetricFamily(String name, String help, String... labelNames) {
         this.name = name;
         this.help = help;
-        this.labelNames = labelNames;
+        this.labelNames = List.of(labelNames);
     }
 
     void add(double value, String... labels) {
@@ -59,7 +58,7 @@ final class MetricFamily {
         String base = name.endsWith(COUNTER_SUFFIX) ? name.substring(0, name.length() - COUNTER_SUFFIX.length()) : name;
         CounterSnapshot.Builder builder = CounterSnapshot.builder().name(base).help(help);
         series.forEach((labels, cell) -> builder.dataPoint(CounterDataPointSnapshot.builder()
-                .labels(labels(labels))
+                .labels(Labels.of(labelNames, labels))
                 .value(cell[0])
                 .build()));
         return builder.build();
@@ -68,7 +67,7 @@ final class MetricFamily {
     MetricSnapshot gauge() {
         GaugeSnapshot.Builder builder = GaugeSnapshot.builder().name(name).help(help);
         series.forEach((labels, cell) -> builder.dataPoint(GaugeDataPointSnapshot.builder()
-                .labels(labels(labels))
+                .labels(Labels.of(labelNames, labels))
                 .value(cell[0])
                 .build()));
         return builder.build();
@@ -77,19 +76,10 @@ final class MetricFamily {
     MetricSnapshot summary() {
         SummarySnapshot.Builder builder = SummarySnapshot.builder().name(name).help(help);
         series.forEach((labels, cell) -> builder.dataPoint(SummaryDataPointSnapshot.builder()
-                .labels(labels(labels))
+                .labels(Labels.of(labelNames, labels))
                 .count((long) cell[0])
                 .sum(cell[1])
                 .build()));
         return builder.build();
-    }
-
-    private Labels labels(List<String> values) {
-        List<String> pairs = new ArrayList<>(2 * values.size());
-        for (int i = 0; i < values.size(); i++) {
-            pairs.add(labelNames[i]);
-            pairs.add(values.get(i));
-        }
-        return Labels.of(pairs.toArray(String[]::new));
     }
 }
