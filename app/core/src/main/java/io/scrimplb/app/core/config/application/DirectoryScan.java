@@ -131,12 +131,7 @@ final class DirectoryScan {
     }
 
     private static boolean areCurrent(List<FileStamp> stamps) {
-        for (FileStamp stamp : stamps) {
-            if (!stamp.isCurrent()) {
-                return false;
-            }
-        }
-        return true;
+        return stamps.stream().allMatch(FileStamp::isCurrent);
     }
 
     private Reading scanFiles(Instant now) {

@@ -114,12 +114,7 @@ public final class CredentialDirectory {
 
     /** Returns whether the credential of any backend is on record. This is much cheaper than {@link #members}. */
     public boolean knowsBackends() {
-        for (IssuedCredential credential : table.all()) {
-            if (credential.role().equals(IssuedCredential.BACKEND)) {
-                return true;
-            }
-        }
-        return false;
+        return table.all().stream().anyMatch(credential -> credential.role().equals(IssuedCredential.BACKEND));
     }
 
     /** Lists the current cluster members. Also lists absent machines if they are allowed to rejoin. */

@@ -175,12 +175,7 @@ public final class Announcer implements Feature, MembershipEvents {
     }
 
     boolean hasEngineOutage() {
-        for (ApplicationSource source : sources) {
-            if (source.hasEngineOutage()) {
-                return true;
-            }
-        }
-        return false;
+        return sources.stream().anyMatch(ApplicationSource::hasEngineOutage);
     }
 
     /**
