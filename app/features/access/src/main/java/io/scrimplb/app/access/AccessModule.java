@@ -81,7 +81,7 @@ public final class AccessModule implements FeatureModule {
                 applyAgain));
         var console = new ConsoleFeature(
                 settings, balancer.access(), auth, balancer.admin(), balancer::adminSources, applyAgain);
-        balancer.add(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans)))));
+        balancer.add(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(new BanResources(bans).resources()))));
         balancer.add(FeatureGroup.LOGINS, auth);
         balancer.add(FeatureGroup.CONSOLE, console);
         balancer.extend(new BalancerExtension() {

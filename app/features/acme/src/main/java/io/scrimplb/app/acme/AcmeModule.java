@@ -57,7 +57,8 @@ public final class AcmeModule implements FeatureModule {
                 balancer.isReplacing());
         balancer.extend(acme);
         wildcards.onChange(acme::settingsChanged);
-        balancer.add(Feature.onOpen(to -> to.addResources(List.of(CertificateResources.of(acme::service)))));
+        balancer.add(
+                Feature.onOpen(to -> to.addResources(List.of(new CertificateResources(acme::service).resource()))));
         var local = new LocalCaFeature(balancer);
         balancer.extend(local);
         balancer.add(FeatureGroup.ACME, wildcards, acme, local);

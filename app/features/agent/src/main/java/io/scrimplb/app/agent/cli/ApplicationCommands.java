@@ -29,6 +29,8 @@ import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Placement;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +38,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
  * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reload}, which change the applications offered
@@ -75,9 +77,9 @@ public record ApplicationCommands(CommandContext context) {
                 "lists. To replace a list, unset it too: --unset allow --allow 192.0.2.0/24");
         AddOptions options = new AddOptions(spec, context);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
+        Supplier<String> written = CommandSpecs.argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.setAction(spec, () -> {
-            ApplicationFlag flag = parse(written.getValue());
+            ApplicationFlag flag = parse(written.get());
             String name = ApplicationVersion.nameIn(flag.name());
             AdminClient process = search(flags).one().orElseThrow();
             String refused = name + " was not added: ";
@@ -97,7 +99,7 @@ public record ApplicationCommands(CommandContext context) {
                     options.apply(flag, present.flatMap(Definition::keys).orElse(MissingNode.getInstance()));
             var request = new AddRequest(flag.text(), Optional.of(keys.changes()), present.map(Definition::revision));
             refused = present.isEmpty() ? refused : name + " was not changed: ";
-            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, body(request));
+            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, Json.text(request));
             if (!reply.ok()) {
                 throw failure(process, reply, refused);
             }
@@ -161,9 +163,9 @@ public record ApplicationCommands(CommandContext context) {
                 "The editor is $VISUAL or $EDITOR. The file is checked before it is saved. Exit",
                 "code 3 means that the file is invalid and the application was not changed.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
         return CommandSpecs.setAction(spec, () -> {
-            String name = QuotedText.line(named.getValue());
+            String name = QuotedText.line(named.get());
             String refused = name + " was not changed: ";
             ProcessSearch search = search(flags);
             for (AdminClient process : search.all()) {
@@ -187,7 +189,7 @@ public record ApplicationCommands(CommandContext context) {
                 context.out().println(name + " is unchanged");
                 return ExitCode.OK;
             }
-            String request = body(new EditRequest(text, Optional.of(definition.revision())));
+            String request = Json.text(new EditRequest(text, Optional.of(definition.revision())));
             try {
                 AdminClient.Reply reply = send(process, "PUT", path(name), request);
                 if (reply.ok()) {
@@ -199,7 +201,7 @@ public record ApplicationCommands(CommandContext context) {
                     throw failure(process, reply, refused);
                 }
                 context.err().println(reply.text());
-                if (!context.interactive().getAsBoolean() || !context.confirms("Edit it again?")) {
+                if (!context.confirms("Edit it again?")) {
                     throw new CommandFailure(ExitCode.CONFIGURATION, refused + "the application is unchanged");
                 }
             } catch (CommandFailure failure) {
@@ -228,10 +230,6 @@ public record ApplicationCommands(CommandContext context) {
 
     private static String path(String name) {
         return LocalApplicationResources.PATH + "/" + ProcessApi.encoded(name);
-    }
-
-    private static String body(Record request) {
-        return Json.text(request);
     }
 
     private void printSaved(AdminClient process, String name, AdminClient.Reply reply)
@@ -300,9 +298,9 @@ public record ApplicationCommands(CommandContext context) {
                 "Requests in flight finish. New ones go to the application at /, if there is one.",
                 "The routes of a protected application answer 503 instead, until 'scrimp reopen'.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        PositionalParamSpec named = argument(spec, "NAME", "The application");
+        Supplier<String> named = CommandSpecs.argument(spec, "NAME", "The application");
         return CommandSpecs.setAction(spec, () -> {
-            String name = QuotedText.line(named.getValue());
+            String name = QuotedText.line(named.get());
             String target = path(name);
             List<Removed> removed = new ArrayList<>();
             List<String> elsewhere = new ArrayList<>();
@@ -355,20 +353,6 @@ public record ApplicationCommands(CommandContext context) {
         });
     }
 
-    private static PositionalParamSpec argument(CommandSpec spec, String label, String description) {
-        PositionalParamSpec argument = PositionalParamSpec.builder()
-                .paramLabel(label)
-                .hideParamSyntax(true)
-                .index("0")
-                .arity("1")
-                .required(true)
-                .type(String.class)
-                .description(description)
-                .build();
-        spec.addPositional(argument);
-        return argument;
-    }
-
     private ProcessSearch search(ConfigFlags flags) throws ConfigException {
         return search(context, flags);
     }
@@ -395,5 +379,51 @@ public record ApplicationCommands(CommandContext context) {
     private static CommandFailure failure(AdminClient process, AdminClient.Reply reply, String what) {
         boolean explained = reply.status() == CONFLICT || reply.status() == OUTDATED || reply.status() == INVALID;
         return new CommandFailure(what + (explained ? reply.text() : process.refusal(reply)));
+    }
+
+    /** A private temporary copy of a file for the user to edit. */
+    private static final class Draft {
+        /**
+         * The shell command that starts the user's preferred editor. It tries {@code $VISUAL}, {@code $EDITOR}, Debian's
+         * {@code editor} command, nano and finally vi.
+         */
+        private static final String START_EDITOR =
+                "eval \"${VISUAL:-${EDITOR:-$(command -v editor || command -v nano || echo vi)}}\" '\"$1\"'";
+
+        private final Path path;
+
+        /**
+         * @param original the path of the real file, or the name of a document. The extension of the copy tells the
+         *     editor its syntax
+         */
+        Draft(String original, String text) throws IOException {
+            path = Files.createTempFile("scrimp-", original.endsWith(".json") ? ".json" : ".yaml");
+            Files.writeString(path, text);
+        }
+
+        Path path() {
+            return path;
+        }
+
+        /**
+         * Runs the editor, waits for it to exit and returns the edited text.
+         *
+         * @throws CommandFailure if the editor fails
+         */
+        String edit() throws IOException {
+            Process editor = new ProcessBuilder("sh", "-c", START_EDITOR, "sh", path.toString())
+                    .inheritIO()
+                    .start();
+            if (editor.onExit().join().exitValue() != 0) {
+                discard();
+                throw new CommandFailure(
+                        "the editor failed, so nothing was changed; set $EDITOR to use another editor");
+            }
+            return Files.readString(path);
+        }
+
+        void discard() throws IOException {
+            Files.deleteIfExists(path);
+        }
     }
 }

@@ -15,7 +15,6 @@ import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.ProcessSearch;
 import io.scrimplb.app.core.config.application.ApplicationTarget;
 import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ScalarType;
 import io.scrimplb.app.routing.rollout.RolloutAction;
@@ -59,7 +58,7 @@ public record DeployCommand(CommandContext context) {
                 "restart command fails, its exit code is returned.");
         spec.usageMessage().abbreviateSynopsis(true);
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
-        Supplier<Optional<String>> application = CommandSpecs.argument(spec, "APP", true, "Name of the application");
+        Supplier<String> application = CommandSpecs.argument(spec, "APP", "Name of the application");
         PositionalParamSpec command = PositionalParamSpec.builder()
                 .index("1..*")
                 .arity("0..*")
@@ -110,7 +109,7 @@ public record DeployCommand(CommandContext context) {
                 CommandSpecs.flag(spec, "Only shows what --promote or --rollback would do", "--dry-run");
         return CommandSpecs.setAction(spec, () -> {
             List<String> program = List.of(Objects.requireNonNullElse(command.getValue(), new String[0]));
-            String name = application.get().orElseThrow();
+            String name = application.get();
             if (promote.getAsBoolean() || rollback.getAsBoolean()) {
                 String flag = promote.getAsBoolean() ? "--promote" : "--rollback";
                 CommandSpecs.refuseTogether(spec, "--promote", "--rollback");
@@ -136,13 +135,7 @@ public record DeployCommand(CommandContext context) {
 
     private static OptionSpec option(
             CommandSpec spec, String flag, String label, String description, ScalarType<?> type) {
-        return CommandSpecs.text(spec, flag, label, description, text -> {
-            try {
-                return type.parse(text);
-            } catch (BadValueException bad) {
-                throw new IllegalArgumentException(bad.reason(), bad);
-            }
-        });
+        return CommandSpecs.text(spec, flag, label, description, type::parseFlag);
     }
 
     private static ObjectNode request(CommandSpec spec, List<OptionSpec> options, List<String> program) {

@@ -5,7 +5,6 @@ import io.scrimplb.app.agent.api.DeployResources;
 import io.scrimplb.app.agent.api.DrainResources;
 import io.scrimplb.app.agent.api.DrainResources.Progress;
 import io.scrimplb.app.core.cli.AdminClient;
-import io.scrimplb.app.core.cli.AdminClient.Reply;
 import io.scrimplb.app.core.cli.CommandContext;
 import io.scrimplb.app.core.cli.CommandFailure;
 import io.scrimplb.app.core.cli.CommandSpecs;
@@ -67,8 +66,8 @@ public record DrainCommand(CommandContext context) {
                 "Backend to drain, as shown by 'scrimp status'. Requires a load balancer on this machine."
                         + " The backend stays drained, even across restarts, until you use --undo",
                 "--backend");
-        Supplier<Optional<String>> application = CommandSpecs.argument(
-                spec, "APP", false, "Application to drain. Default: all applications on the machine");
+        Supplier<Optional<String>> application = CommandSpecs.optionalArgument(
+                spec, "APP", "Application to drain. Default: all applications on the machine");
         BooleanSupplier wait = CommandSpecs.flag(spec, "Waits until no request is in flight", "--wait");
         BooleanSupplier streams = CommandSpecs.flag(
                 spec, "Like --wait, but also waits for WebSockets and other streams to close", "--wait-for-streams");
@@ -251,12 +250,7 @@ public record DrainCommand(CommandContext context) {
                 : "no response from " + String.join(", ", names) + ", so requests may still be in flight";
     }
 
-    @FunctionalInterface
-    private interface Question {
-        Reply ask() throws IOException;
-    }
-
-    private static Progress ask(AdminClient backend, Question question) {
+    private static Progress ask(AdminClient backend, ProcessApi.Question question) {
         try {
             return ProcessApi.bind(backend.requireOk(question.ask()).json(), Progress.class);
         } catch (JsonProcessingException e) {

@@ -8,6 +8,7 @@ import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.cli.FigureText;
 import io.scrimplb.app.core.cli.ProcessApi;
 import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.api.ClosedRouteResource;
 import io.scrimplb.app.routing.planner.ClosedRoute;
@@ -50,8 +51,8 @@ public record StatusCommand(CommandContext context) {
                 "'needs attention' means that one of the listed problems affects the application.");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         BooleanSupplier json = CommandSpecs.flag(spec, "Prints the complete status as JSON", "--json");
-        Supplier<Optional<String>> application = CommandSpecs.argument(
-                spec, "APP", false, "Shows the routes, endpoints and last failures of this application");
+        Supplier<Optional<String>> application = CommandSpecs.optionalArgument(
+                spec, "APP", "Shows the routes, endpoints and last failures of this application");
         return CommandSpecs.setAction(
                 spec, () -> show(ProcessApi.find(context.locate(flags)), application.get(), json.getAsBoolean()));
     }
@@ -99,6 +100,7 @@ public record StatusCommand(CommandContext context) {
         if (!applications.isEmpty()) {
             out.println();
             (fleet.isBackend() ? offered(applications) : applications(fleet, applications)).forEach(out::println);
+            more(applications, out);
         }
         out.println();
         TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
@@ -175,29 +177,17 @@ public record StatusCommand(CommandContext context) {
                     FigureText.rate(application.figures().errorsPerSecond()),
                     FigureText.time(application.figures().p50Seconds().orElse(Double.NaN)),
                     FigureText.time(application.figures().p99Seconds().orElse(Double.NaN)),
-                    places(application));
+                    Problem.listed(application.domains(), 1));
         }
-        List<String> lines = table.lines();
-        if (sorted.size() > MAX_ROWS) {
-            lines.add(omitted(sorted.size() - MAX_ROWS));
-        }
-        return lines;
+        return table.lines();
     }
 
     private static List<String> offered(List<ApplicationEntry> applications) {
         TextTable table = new TextTable("OFFERS", "ROUTES");
         first(applications)
-                .forEach(application -> table.addRow(StatusSummary.nameAtBackend(application), places(application)));
-        List<String> lines = table.lines();
-        if (applications.size() > MAX_ROWS) {
-            lines.add(omitted(applications.size() - MAX_ROWS));
-        }
-        return lines;
-    }
-
-    private static String places(ApplicationEntry application) {
-        int more = application.domains().size() - 1;
-        return more < 0 ? "" : application.domains().get(0) + (more > 0 ? " and " + more + " more" : "");
+                .forEach(application ->
+                        table.addRow(StatusSummary.nameAtBackend(application), Problem.listed(application.domains(), 1)));
+        return table.lines();
     }
 
     private static String backendSentence(Status fleet, List<ApplicationEntry> applications) {

@@ -1,19 +1,18 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
+import io.scrimplb.app.core.process.state.StateDirectory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /**
  * Simulates machines by starting local processes. Linux only.
@@ -21,17 +20,11 @@ import java.util.stream.Stream;
  * <p>The processes are tracked by an environment variable rather than by PID. This is safe against PID reuse, and lets
  * other orchestrators of the same user find the processes.
  */
-final class ProcessActuator implements Actuator {
+record ProcessActuator(Path directory) implements Actuator {
     private static final String MARK = "ORCHESTRATED_MACHINE";
 
     /** How long to wait for the processes to exit. Matches the stop timeout of the systemd unit. */
     private static final Duration STOP_LIMIT = Duration.ofSeconds(45);
-
-    private final Path directory;
-
-    ProcessActuator(Path directory) {
-        this.directory = directory;
-    }
 
     @Override
     public void add(MachineOrder order) throws IOException {
@@ -68,11 +61,7 @@ final class ProcessActuator implements Actuator {
             throw new InterruptedIOException("the wait for " + name + " was interrupted");
         }
         if (Files.exists(directory.resolve(name))) {
-            try (Stream<Path> files = Files.walk(directory.resolve(name))) {
-                for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-                    Files.deleteIfExists(file);
-                }
-            }
+            StateDirectory.deleteTree(directory.resolve(name));
         }
     }
 
