@@ -130,6 +130,16 @@ public final class SocketHandover {
         }
     }
 
+    /**
+     * Like {@link #inherit}, for sockets that this process opened before it had a proxy. Nobody else serves their clients,
+     * so {@link #accept} is not needed. Call {@link #closeUnused} after the first spec.
+     */
+    public void adopt(Map<ListenAddress, List<Integer>> sockets) {
+        synchronized (lock) {
+            listeners.adopt(new InheritedSockets(sockets));
+        }
+    }
+
     /** Starts accepting clients, and closes the inherited sockets that no listener needs. */
     public void accept() {
         synchronized (lock) {

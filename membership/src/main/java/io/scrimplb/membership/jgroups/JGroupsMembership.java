@@ -119,7 +119,7 @@ public final class JGroupsMembership implements Membership {
 
     /**
      * Preloads classes on a background thread to speed up {@link #start}. Calling this method is optional. With two
-     * processors, calling it before reading the configuration saves a few tenths of a second.
+     * processors, calling it early saves a few tenths of a second.
      */
     public static void prepare() {
         startThread("scrimp-prepare", ClusterStack::warmUp);

@@ -33,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -144,9 +145,11 @@ public final class Listeners {
 
     private ListeningSockets openTcp(ListenerSpec spec, ListenerHandle handle) throws IOException {
         List<Integer> descriptors = inherited.take(ListenAddress.tcp(spec.address()));
-        return descriptors.isEmpty()
-                ? ListeningSockets.bind(loops, spec.address(), connections(spec, handle), accepting())
-                : ListeningSockets.inherit(loops, spec.address(), descriptors, connections(spec, handle), accepting());
+        if (held && !descriptors.isEmpty()) {
+            return ListeningSockets.inherit(loops, spec.address(), descriptors, connections(spec, handle), accepting());
+        }
+        OptionalInt opened = descriptors.isEmpty() ? OptionalInt.empty() : OptionalInt.of(descriptors.get(0));
+        return ListeningSockets.bind(loops, spec.address(), connections(spec, handle), accepting(), opened);
     }
 
     private DatagramSockets openUdp(InetSocketAddress address, DatagramService service) throws IOException {
@@ -271,6 +274,11 @@ public final class Listeners {
         inherited = sockets;
         held = true;
         datagramsHeld = true;
+    }
+
+    /** Like {@link #inherit}, for sockets that this process has opened with {@link ListeningSockets#listen}. */
+    public void adopt(InheritedSockets sockets) {
+        inherited = sockets;
     }
 
     /**

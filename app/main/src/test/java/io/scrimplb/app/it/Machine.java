@@ -32,6 +32,10 @@ final class Machine {
         return admin;
     }
 
+    int defaultPort() {
+        return defaultPort;
+    }
+
     /** The configuration, which is written to the file at the next {@link #start}. */
     ObjectNode config() {
         return config;

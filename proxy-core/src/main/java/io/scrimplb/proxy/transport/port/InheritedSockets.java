@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds the listening sockets inherited from another process, until this process starts using them. The two processes
- * share each socket's accept queue, so the handover loses no connections. Requires epoll. Not thread-safe.
+ * Holds the listening sockets inherited from another process, or opened early in the start, until the proxy starts
+ * using them. Two processes share each socket's accept queue, so a handover loses no connections. Requires epoll. Not
+ * thread-safe.
  */
 public final class InheritedSockets implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(InheritedSockets.class);

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -101,21 +102,53 @@ public final class ListeningSockets implements BoundPort {
      */
     public static ListeningSockets bind(
             EventLoops loops, InetSocketAddress wanted, Function<Loop, ChannelHandler> connections) throws IOException {
-        return bind(loops, wanted, connections, true);
+        return bind(loops, wanted, connections, true, OptionalInt.empty());
+    }
+
+    /**
+     * Opens a socket before any event loop exists, and returns its file descriptor. Clients wait in its backlog until it
+     * has been passed to {@link #bind}. Requires epoll.
+     */
+    public static int listen(InetSocketAddress address) throws IOException {
+        var socket = io.netty.channel.unix.Socket.newSocketStream();
+        try {
+            socket.setReuseAddress(true);
+            KernelSocket.limitUnsent(socket);
+            socket.bind(address);
+            socket.listen(BACKLOG);
+            return socket.intValue();
+        } catch (IOException e) {
+            socket.close();
+            throw e;
+        }
     }
 
     /**
      * Binds the address, and optionally starts accepting connections.
      *
      * @param accepts false to let connections wait in the kernel until {@link #accept} is called
+     * @param opened the result of {@link #listen} for this address, which becomes the first socket
      */
     public static ListeningSockets bind(
-            EventLoops loops, InetSocketAddress wanted, Function<Loop, ChannelHandler> connections, boolean accepts)
+            EventLoops loops,
+            InetSocketAddress wanted,
+            Function<Loop, ChannelHandler> connections,
+            boolean accepts,
+            OptionalInt opened)
             throws IOException {
         int count = loops.api().sharesPorts() ? loops.loops().size() : 1;
         int slackDivisor = count > 1 ? SHARED_SLACK_DIVISOR : 0;
         List<Socket> sockets = new ArrayList<>(count);
-        Socket first = bindFirst(loops, wanted, slackDivisor, connections, accepts);
+        Socket first = opened.isPresent()
+                ? open(
+                        loops,
+                        loops.loops().get(0),
+                        new EpollServerSocketChannel(opened.getAsInt()),
+                        null,
+                        slackDivisor,
+                        connections,
+                        accepts)
+                : bindFirst(loops, wanted, slackDivisor, connections, accepts);
         sockets.add(first);
         InetSocketAddress bound = (InetSocketAddress) first.channel().localAddress();
         if (count > 1) {
@@ -226,7 +259,7 @@ public final class ListeningSockets implements BoundPort {
     /**
      * Registers a listening socket with its event loop and binds it.
      *
-     * @param address the address to bind, or null for an inherited socket that is already listening
+     * @param address the address to bind, or null for a socket that is already listening
      */
     private static Socket open(
             EventLoops loops,

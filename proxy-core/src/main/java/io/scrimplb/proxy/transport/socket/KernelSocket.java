@@ -80,6 +80,11 @@ public final class KernelSocket {
         set(channel, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
     }
 
+    /** Like {@link #limitUnsent(Channel)}, for a socket that has no channel yet. */
+    public static void limitUnsent(Socket socket) throws IOException {
+        socket.setIntOpt(SOL_TCP, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
+    }
+
     /** Lowers the socket's limit on unsent data to {@link #SCARCE_UNSENT_BYTES}, to save memory. */
     public static void minimiseUnsent(Channel channel) {
         set(channel, TCP_NOTSENT_LOWAT, SCARCE_UNSENT_BYTES);

@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -79,7 +80,7 @@ class ListeningSocketsTest {
                 ctx.close();
             }
         };
-        return ListeningSockets.bind(loops, address, handlers, accepts);
+        return ListeningSockets.bind(loops, address, handlers, accepts, OptionalInt.empty());
     }
 
     private List<Socket> connect(InetSocketAddress to, int count) throws IOException {

@@ -8,7 +8,7 @@ import io.scrimplb.app.core.config.load.LoadedConfig;
  * exception is a bug.
  */
 public interface RoleRunner {
-    /** Starts preloading classes in the background while the configuration is being read. Returns immediately. */
+    /** Prepares the process for a role. Call it before the configuration is read. */
     default void prepare() {}
 
     /**

@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 public final class SharedConfigReader {
     // The only valid names for documents of the kind "defaults".
     private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
-    private static final String ACME = "acme";
+    public static final String ACME = "acme";
 
     private final SortedMap<String, List<Problem>> problems;
     private final Map<String, AdminState> members;

@@ -74,7 +74,7 @@ public final class LoadBalancer implements RunningRole {
      * @param listen default addresses and ports for clients
      */
     public static LoadBalancer start(LoadedConfig loaded, ListenDefaults listen) throws StartException {
-        return start(loaded, listen, HandoverState.NONE, proxy -> {});
+        return start(loaded, listen, HandoverState.NONE, false, proxy -> {});
     }
 
     /**
@@ -82,10 +82,15 @@ public final class LoadBalancer implements RunningRole {
      *
      * @param handedOver the sockets and other state of the old process. This method takes ownership of the file
      *     descriptors, and closes them even if startup fails
+     * @param replacing false if there is no old process, and any sockets come from {@link ListenDefaults#openEarly}
      * @param warmUp runs after the ports are opened and before the load balancer becomes ready
      */
     public static LoadBalancer start(
-            LoadedConfig loaded, ListenDefaults listen, HandoverState handedOver, Consumer<ProxyEngine> warmUp)
+            LoadedConfig loaded,
+            ListenDefaults listen,
+            HandoverState handedOver,
+            boolean replacing,
+            Consumer<ProxyEngine> warmUp)
             throws StartException {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
         ClusterIdentity identity = ClusterIdentity.ofLoadBalancer(loaded.config());
@@ -97,10 +102,13 @@ public final class LoadBalancer implements RunningRole {
         if (ContainerBridges.IS_BRIDGED) {
             proxy.setRelays(new Gateways()::contains);
         }
-        proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());
+        if (replacing) {
+            proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());
+        } else {
+            proxy.handover().adopt(handedOver.sockets());
+        }
         LoadBalancer balancer;
         try {
-            boolean replacing = !handedOver.equals(HandoverState.NONE);
             var core = new BalancerCore(
                     loaded, identity, listen, proxy, accessLog, ScrimpModules.directoryServers(), replacing);
             balancer = new LoadBalancer(core, warmUp);
@@ -110,6 +118,9 @@ public final class LoadBalancer implements RunningRole {
             throw e;
         }
         balancer.features.start(balancer.core.context());
+        if (!replacing) {
+            proxy.handover().closeUnused();
+        }
         ClusterSetup.logJoinCommand(loaded.config().cluster(), balancer.clusterAddress());
         return balancer;
     }
@@ -120,7 +131,7 @@ public final class LoadBalancer implements RunningRole {
      */
     public LoadBalancer startAgain(HandoverState handedOver) throws StartException {
         core.files().restore();
-        return start(core.config().loaded(), core.listen(), handedOver, proxy -> {});
+        return start(core.config().loaded(), core.listen(), handedOver, true, proxy -> {});
     }
 
     /** Returns the reasons why this load balancer is not ready for clients, or an empty list if it is ready. */

@@ -20,17 +20,21 @@ import io.scrimplb.app.main.demo.Demo;
 import io.scrimplb.app.main.runtime.LoadBalancerProcess;
 import io.scrimplb.app.main.runtime.SignalLoop;
 import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.jgroups.JGroupsMembership;
+import io.scrimplb.proxy.transport.port.ListenAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
@@ -47,12 +51,15 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public void prepare() {
+        // A remembered answer can lead to the next container that has got the address, and a remembered failure delays
+        // a container that has just started.
+        Security.setProperty("networkaddress.cache.ttl", "0");
+        Security.setProperty("networkaddress.cache.negative.ttl", "0");
         NativeLibraries.chooseDirectory();
-        JGroupsMembership.prepare();
     }
 
     @Override
-    public int runLoadBalancer(LoadedConfig config, boolean replaces) {
+    public int runLoadBalancer(LoadedConfig config, boolean replaces) throws StartException {
         Path state = config.config().loadBalancer().tls().statePath();
         if (!replaces && !config.onlyOrchestrator() && RunningProcess.isServing(new StateDirectory(state))) {
             throw new CommandFailure(
@@ -63,12 +70,21 @@ final class DefaultRoleRunner implements RoleRunner {
                                     : "to change it, " + Installation.CURRENT.flagAdvice("FLAGS"))
                             + ". A second one needs its own state-dir");
         }
+        boolean joins = ClusterBootstrap.mayChangeCluster(config.config());
+        if (joins) {
+            requireNoSharedSettings(state);
+        }
+        // Redeeming a new invitation can take any time, and clients must not hang meanwhile.
+        Map<ListenAddress, List<Integer>> opened = replaces || config.onlyOrchestrator() || joins
+                ? Map.of()
+                : ListenDefaults.openEarly(config.config().loadBalancer());
         MemorySaver.start(
                 Role.LOAD_BALANCER, config.config().loadBalancer().limits().memory());
         return run(
                 config,
                 Role.LOAD_BALANCER,
-                (complete, signals) -> LoadBalancerProcess.run(complete, replaces, signals, this::printSummary));
+                (complete, signals) ->
+                        LoadBalancerProcess.run(complete, replaces, opened, signals, this::printSummary));
     }
 
     private void printSummary(ControlStatus status) {
@@ -92,7 +108,7 @@ final class DefaultRoleRunner implements RoleRunner {
     }
 
     @Override
-    public int runBackend(LoadedConfig config) {
+    public int runBackend(LoadedConfig config) throws StartException {
         MemorySaver.start(Role.BACKEND, OptionalLong.empty());
         return run(config, Role.BACKEND, (complete, signals) -> {
             Backend backend = Backend.start(
@@ -103,35 +119,25 @@ final class DefaultRoleRunner implements RoleRunner {
     }
 
     @Override
-    public int runDemo() {
+    public int runDemo() throws StartException {
         Main.logOnlyWarnings();
         NativeLibraries.chooseDirectory();
         return run(signals -> signals.await(Demo.start(out)));
     }
 
-    private static int run(LoadedConfig config, Role role, Member member) {
-        try {
-            if (role == Role.LOAD_BALANCER && ClusterBootstrap.mayChangeCluster(config.config())) {
-                requireNoSharedSettings(config.config().loadBalancer().tls().statePath());
-            }
-            // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
-            // interrupt the wait.
-            LoadedConfig complete = ClusterBootstrap.complete(config, role);
-            return run(signals -> member.run(complete, signals));
-        } catch (StartException e) {
-            throw CommandFailure.of(e);
-        }
+    private static int run(LoadedConfig config, Role role, Member member) throws StartException {
+        JGroupsMembership.prepare();
+        // This call may wait for a load balancer. Make it before installing our signal handlers, so that Ctrl-C can
+        // interrupt the wait.
+        LoadedConfig complete = ClusterBootstrap.complete(config, role);
+        return run(signals -> member.run(complete, signals));
     }
 
-    private static int run(Run role) {
+    private static int run(Run role) throws StartException {
         // Install the handlers first, because a signal may arrive during startup.
         SignalLoop signals = SignalLoop.install();
-        try {
-            role.run(signals);
-            return ExitCode.OK;
-        } catch (StartException e) {
-            throw CommandFailure.of(e);
-        }
+        role.run(signals);
+        return ExitCode.OK;
     }
 
     /**

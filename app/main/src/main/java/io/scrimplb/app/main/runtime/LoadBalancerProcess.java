@@ -102,16 +102,23 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
      * Runs a load balancer until a signal ends it, or until another process has replaced it.
      *
      * @param replaces whether to replace the running process. Starts normally if there is none
+     * @param opened the result of {@link ListenDefaults#openEarly}; must be empty if {@code replaces} is true
      * @param onStarted receives the status once the load balancer has started
      */
-    public static void run(LoadedConfig config, boolean replaces, SignalLoop signals, Consumer<ControlStatus> onStarted)
+    public static void run(
+            LoadedConfig config,
+            boolean replaces,
+            Map<ListenAddress, List<Integer>> opened,
+            SignalLoop signals,
+            Consumer<ControlStatus> onStarted)
             throws StartException {
         CompilerPriority.lower();
         StateDirectory state =
                 new StateDirectory(config.config().loadBalancer().tls().statePath());
         Optional<RunningProcess> before = replaces ? find(state) : Optional.empty();
-        LoadBalancer started =
-                before.isPresent() ? replace(config, before.get(), signals) : start(config, HandoverState.NONE, true);
+        LoadBalancer started = before.isPresent()
+                ? replace(config, before.get(), signals)
+                : start(config, new HandoverState(opened, List.of(), 0, 0), false);
         LoadBalancerProcess process = new LoadBalancerProcess(state, signals, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
             ServiceManager.ready(System.getenv());
@@ -123,7 +130,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         process.retiring.join();
     }
 
-    private static LoadBalancer start(LoadedConfig config, HandoverState handedOver, boolean cold)
+    private static LoadBalancer start(LoadedConfig config, HandoverState handedOver, boolean replacing)
             throws StartException {
         Set<Integer> ports = handedOver.sockets().keySet().stream()
                 .filter(listener -> !listener.udp())
@@ -136,7 +143,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                         : ListenDefaults.ofThisMachine(
                                 config.config().loadBalancer().tls(), ports),
                 handedOver,
-                cold && !config.onlyOrchestrator() ? WarmUp::requestPath : proxy -> {});
+                replacing,
+                // A process that replaces another has already warmed up.
+                replacing || config.onlyOrchestrator() ? proxy -> {} : WarmUp::requestPath);
     }
 
     private static Optional<RunningProcess> find(StateDirectory state) throws StartException {
@@ -190,8 +199,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throws StartException, HandoverException {
         LoadBalancer next;
         try {
-            // Pass false to skip the JVM warm-up, which has already been done.
-            next = start(config, handedOver, false);
+            next = start(config, handedOver, true);
         } catch (StartException | RuntimeException | Error e) {
             before.abort(String.valueOf(e.getMessage()));
             throw e;

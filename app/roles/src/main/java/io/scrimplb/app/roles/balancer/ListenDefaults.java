@@ -2,20 +2,34 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
+import io.scrimplb.app.core.config.LoadBalancerConfig;
+import io.scrimplb.app.core.config.SharedConfigReader;
 import io.scrimplb.app.core.config.TlsConfig;
+import io.scrimplb.app.core.config.application.DocumentSchema;
+import io.scrimplb.app.core.config.settings.SharedConfig;
 import io.scrimplb.app.core.process.PortOwner;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.transport.port.ListenAddress;
+import io.scrimplb.proxy.transport.port.ListeningSockets;
 import io.scrimplb.proxy.transport.socket.ConnectFailures;
+import io.scrimplb.proxy.transport.socket.SocketApi;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -96,6 +110,55 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
                 arg("port", port), arg("errors", String.join(" and ", obstacles)));
         log.warn("{}", problem.sentence());
         return new ListenDefaults(everywhere, http, https, true, Optional.of(problem));
+    }
+
+    /**
+     * Opens the standard ports that this configuration will use, so that clients wait for the start instead of being
+     * refused. A port that cannot be opened is left to {@link #ofThisMachine}, which falls back or explains why.
+     *
+     * @return the file descriptors, by address
+     */
+    public static Map<ListenAddress, List<Integer>> openEarly(LoadBalancerConfig config) {
+        Map<ListenAddress, List<Integer>> sockets = new HashMap<>();
+        if (config.transport() == ProxyOptions.Transport.NIO || SocketApi.EPOLL.missing() != null) {
+            return sockets;
+        }
+        InetAddress everywhere = wildcard();
+        for (int port : standardPorts(config.tls())) {
+            var address = new InetSocketAddress(everywhere, port);
+            try {
+                sockets.put(ListenAddress.tcp(address), List.of(ListeningSockets.listen(address)));
+            } catch (IOException e) {
+                log.debug("cannot open port {} early: {}", port, e.getMessage());
+            }
+        }
+        return sockets;
+    }
+
+    static List<Integer> standardPorts(TlsConfig tls) {
+        if (!tls.on() && !tls.with(savedAcmeDocument(tls)).on()) {
+            return List.of(HTTP_PORT);
+        }
+        boolean redirects = tls.redirect().way() == TlsConfig.Redirect.Way.DEFAULT
+                || tls.redirect().port() == HTTP_PORT;
+        return redirects ? List.of(ListenerTlsPolicy.HTTPS_PORT, HTTP_PORT) : List.of(ListenerTlsPolicy.HTTPS_PORT);
+    }
+
+    /** The console turns HTTPS on in the shared configuration, and not in the file. */
+    private static SharedConfig savedAcmeDocument(TlsConfig tls) {
+        if (!Files.exists(tls.statePath().resolve(StateDirectory.SHARED_CONFIGURATION))) {
+            return SharedConfig.EMPTY;
+        }
+        var key = new DocumentKey(DocumentSchema.DEFAULTS, SharedConfigReader.ACME);
+        try (var files = new EmbeddedFiles(new StateDirectory(tls.statePath()))) {
+            return files.current()
+                    .content(key)
+                    .map(text -> SharedConfigReader.read(Map.of(key.kind(), Map.of(key.name(), text)))
+                            .config())
+                    .orElse(SharedConfig.EMPTY);
+        } catch (IOException reportedByTheStore) {
+            return SharedConfig.EMPTY;
+        }
     }
 
     private static void requireUnused(InetAddress address, int port) throws StartException {
