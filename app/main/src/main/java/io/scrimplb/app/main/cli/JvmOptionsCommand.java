@@ -5,10 +5,8 @@ import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ConfigFlags;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.load.LoadedConfig;
 import io.scrimplb.app.core.process.jvm.ClassDataArchive;
 import io.scrimplb.app.core.process.jvm.MemoryPlan;
-import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
@@ -49,8 +48,16 @@ record JvmOptionsCommand(CommandContext context) {
                         + " archive for this jar and JVM, one is created first, which takes a few seconds",
                 Path::of,
                 "--archive");
+        BooleanSupplier defaults = CommandSpecs.flag(spec, "Ignores the configuration, which is faster", "--defaults");
         return CommandSpecs.runs(spec, () -> {
-            List<String> options = new ArrayList<>(plan(role.getValue(), flags).options());
+            // A backend's memory needs do not depend on its configuration.
+            MemoryPlan plan = defaults.getAsBoolean() || role.getValue() == Role.BACKEND
+                    ? MemoryPlan.ofThisMachine(role.getValue(), OptionalLong.empty())
+                    : plan(context.loader()
+                            .load(flags.request(Optional.of(Role.LOAD_BALANCER)))
+                            .config()
+                            .loadBalancer());
+            List<String> options = new ArrayList<>(plan.options());
             if (directory.get().isPresent()) {
                 options.addAll(archive(directory.get().get()));
             }
@@ -67,18 +74,7 @@ record JvmOptionsCommand(CommandContext context) {
         };
     }
 
-    /**
-     * Returns the memory plan for a role. A backend's memory needs do not depend on its configuration. The launcher
-     * {@code app/dist/scrimp} must know each key that is read here, because it skips this command if none is set.
-     */
-    private MemoryPlan plan(Role asked, ConfigFlags flags) throws ConfigException {
-        if (asked == Role.BACKEND) {
-            return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
-        }
-        LoadedConfig config = context.loader().load(flags.request(Optional.of(asked)));
-        return plan(config.config().loadBalancer());
-    }
-
+    /** The launcher {@code app/dist/scrimp} must know each key that is read here, because it uses the defaults if none is set. */
     static MemoryPlan plan(LoadBalancerConfig own) {
         MemoryPlan plan =
                 MemoryPlan.ofThisMachine(Role.LOAD_BALANCER, own.limits().memory());

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -61,6 +62,46 @@ class LauncherTest {
             })
     void optionsThatAreOutdatedOrLostAreComputedAgain(String commands) throws Exception {
         assertThat(shell(commands)).contains("jvm-options").doesNotContain(SAVED);
+    }
+
+    @Test
+    void withoutSavedOptionsTheConfigurationIsReadOnlyIfItMayChangeThem() throws Exception {
+        assertThat(shell("rm cache/lb-*; sh bin/scrimp lb")).contains("jvm-options lb --defaults");
+        assertThat(shell("SCRIMP_LIMITS_MEMORY=1g sh bin/scrimp lb"))
+                .contains("jvm-options lb")
+                .doesNotContain("--defaults");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "echo >>etc/scrimp.json",
+                "echo >>cache/jvm.options",
+                "echo >>enabled",
+                "export REFERENCED=other",
+                "truncate -s 65 run/*.engine"
+            })
+    void theUnitAsksJavaAboutTheEngineOnlyAfterAChange(String change) throws Exception {
+        String root = prefix.toRealPath() + "/";
+        for (String script : List.of("prepare-unit", "functions")) {
+            write(
+                    script,
+                    Files.readString(Path.of("dist", "systemd", script))
+                            .replace("/var/cache/scrimplb", root + "cache")
+                            .replace("/etc/scrimplb", root + "etc")
+                            .replace("=/run/", "=" + root + "run/"));
+        }
+        write("stubs/scrimp", "#!/bin/sh\necho asked >>" + root + "log\necho off\n");
+        write("stubs/gpasswd", "#!/bin/sh\necho \"$1\" >&2\n");
+        write("stubs/id", "#!/bin/sh\necho docker\n");
+        write("stubs/systemctl", "#!/bin/sh\n");
+        String prepare = "INVOCATION_ID=$((n += 1)) $PWD/prepare-unit backend; ";
+
+        String output = shell("mkdir run; ln -s . etc/apps.d; touch enabled; "
+                + "export PATH=$PWD/stubs:$PATH SCRIMP_DOCKER_ENABLED_FILE=$PWD/enabled; "
+                + prepare + prepare + "cat log; " + change + "; " + prepare + "cat log");
+
+        assertThat(output.lines()).containsExactly("--delete", "--delete", "asked", "--delete", "asked", "asked");
     }
 
     @ParameterizedTest
