@@ -31,6 +31,7 @@ enter_namespaces() {
   [[ $resolver != /run/* ]] || install -D "$work/resolv.conf" "$resolver"
   mkdir /run/lock "$work/tmp"
   export TMPDIR=$work/tmp
+  [[ -z $SCRIMP_CHECK_MEMORY_GROUP ]] || mount --mkdir --bind "$SCRIMP_CHECK_MEMORY_GROUP" /run/memory-group
   # systemd and crun see only our control group, also if this machine has groups of the older kind.
   umount --lazy /sys/fs/cgroup
   mount -t cgroup2 none /sys/fs/cgroup

@@ -3,10 +3,14 @@
 compose.py serve ADDRESS PORT       answers with the client's address, slowly at /slow, and accepts WebSockets
 compose.py outage ADDRESS HOST FILE holds a WebSocket open, and creates FILE. Once the WebSocket has been closed and
                                     requests succeed again, prints the times of the answers around the longest pause
+compose.py memory ROOT MB FILE      samples the anonymous memory of the machine at ROOT. Writes its peak to FILE, and
+                                    what remains of MB to ROOT/srv/meminfo
 """
 
 import http.server
+import os
 import pathlib
+import re
 import socket
 import ssl
 import sys
@@ -71,7 +75,37 @@ def outage(address, host, started):
     print(*max(zip(answers, answers[1:]), key=lambda pair: pair[1] - pair[0]))
 
 
-if sys.argv[1] == "serve":
+def processes(root):
+    """Yields the anonymous kilobytes and the name of each process."""
+    for pid in filter(str.isdigit, os.listdir(f"{root}/proc")):
+        try:
+            status = pathlib.Path(f"{root}/proc/{pid}/status").read_text()
+        except OSError:
+            continue
+        if anonymous := re.search(r"RssAnon:\s*(\d+)", status):
+            yield int(anonymous[1]), status.split()[1]
+
+
+def memory(root, megabytes, result):
+    total, peak, previous = int(megabytes) * 1024, 0, 0
+    meminfo = os.open(f"{root}/srv/meminfo", os.O_WRONLY | os.O_CREAT, 0o644)
+    while True:
+        sample = sorted(processes(root), reverse=True)
+        # For a moment, a new child shows the memory of its parent. So a figure counts only if two samples reach it.
+        present = sum(size for size, _ in sample)
+        used, previous = min(present, previous), present
+        # In place and always of the same length, because the file is mounted and being read.
+        os.pwrite(meminfo, f"MemTotal: {total} kB\nMemAvailable: {total - used:8} kB\nSwapFree: 0 kB\n".encode(), 0)
+        if used > peak:
+            peak = used
+            largest = ", ".join(f"{name} {size // 1024}" for size, name in sample[:6])
+            pathlib.Path(result).write_text(f"{peak // 1024} {largest}\n")
+        time.sleep(0.1)
+
+
+if sys.argv[1] == "memory":
+    memory(*sys.argv[2:])
+elif sys.argv[1] == "serve":
     http.server.ThreadingHTTPServer((sys.argv[2], int(sys.argv[3])), Application).serve_forever()
 else:
     outage(*sys.argv[2:])

@@ -5,17 +5,22 @@
 compose_guide=getting-started/compose.md
 compose_directory=/home/admin/scrimp-lb/app/dist/docker
 public6=2001:db8::10
+# What a machine with 512 MB has for systemd, Docker, the build and the containers. The kernel keeps the other 64 MB.
+server_megabytes=448
 
 check_compose() {
   make_compose_machines
   prepare_compose_build
   check_compose_start
+  check_compose_first_site
+  check_compose_full_machine
   check_compose_sites
   check_compose_console
   check_compose_admin_network
   check_compose_reused_address
   check_compose_protection
   check_compose_backup
+  check_compose_ready_images
   check_compose_second_machine
   check_health_check_cost
   check_compose_upgrade
@@ -27,6 +32,7 @@ check_compose() {
 make_compose_machines() {
   local name
   make_machine server compose
+  make_server_small
   connect_to_internet server "$public"
   ip -n internet address add 2001:db8::1/64 dev switch nodad
   ip -n server address add $public6/64 dev eth0 nodad
@@ -54,7 +60,7 @@ make_compose_machines() {
     | on server runuser --login admin --command 'mkdir scrimp-lb && tar -C scrimp-lb -x'
   local limit='mem_limit: 256m' memory=''
   if [[ $(on server docker info --format '{{.MemoryLimit}}') != true ]]; then
-    say "this machine cannot enforce a memory limit, so the load balancer only plans for one of 256 MB"
+    say "Docker cannot limit a container's memory here, so the load balancer only plans for one of 256 MB"
     limit='' memory='SCRIMP_LIMITS_MEMORY: 192m'
   fi
   on server runuser -u admin tee $compose_directory/compose.override.yaml >/dev/null <<END
@@ -69,9 +75,36 @@ services:
 END
 }
 
+make_server_small() {
+  local root=$work/server/root
+  if [[ -d /run/memory-group ]]; then
+    confined=server
+    echo ${server_megabytes}M >/run/memory-group/memory.limit_in_bytes
+    echo 0 >/run/memory-group/memory.swappiness
+    # A file counts for the group that reads it first, so Docker's programs must not be in the page cache.
+    find "$roots/compose/usr" -type f -size +1M -exec dd if={} iflag=nocache count=0 status=none ';'
+  else
+    say "this machine cannot enforce a memory limit for the server, so its memory is only sampled"
+  fi
+  # The steps of a build see the memory of the small machine.
+  install /dev/stdin "$root/usr/local/sbin/runc" <<'END'
+#!/bin/sh
+meminfo='{"destination":"/proc/meminfo","type":"bind","source":"/srv/meminfo","options":["bind"]}'
+for argument; do
+  case $argument in
+    */buildkit/executor/*) [ ! -d "$argument" ] || sed -i "s|{\"destination\":\"/dev\",|$meminfo,&|" "$argument/config.json" ;;
+  esac
+done
+exec /usr/sbin/runc "$@"
+END
+}
+
 # The build gets its base image from debootstrap, its packages through a relay, and its libraries from this machine.
 prepare_compose_build() {
   local mirror context=$work/server/root/srv/base
+  python3 "$checks/compose.py" memory "/proc/${init_of[server]}/root" $server_megabytes "$work/peak" &
+  sampler=$!
+  await "the first sample of the memory" test -s "$work/peak"
   find_mirror
   mirror=$(cut -d/ -f3 <<<"$mirror")
   [[ $mirror == *:* ]] || mirror+=:80
@@ -125,12 +158,37 @@ check_compose_start() {
   say "one command builds and starts the image, which has $(($(inspect_on_server scrimp-lb .Size) / 1000000)) MB"
 }
 
-check_compose_sites() {
-  local started
+check_compose_first_site() {
+  local peak largest
   yaml_of Serve | install -D -m 644 /dev/stdin "$work/server/root/home/admin/blog/compose.yaml"
   follow_compose 'Serve a container'
   await "the first site" site_answers 'Hello 200' blog.example.com
+  read -r peak largest <"$work/peak"
+  say "the peak of anonymous memory until the first site was $peak of $server_megabytes MB: $largest"
+  ((peak <= server_megabytes)) || fail "the start needs more memory than a machine with 512 MB has"
+}
 
+# Docker takes the first steps of an upgrade from its cache, and must check the memory nevertheless.
+check_compose_full_machine() {
+  local source=$work/server/root/home/admin/scrimp-lb/changed output
+  quietly on server systemd-run --unit applications python3 -c 'import signal; held = b"x" * (100 << 20); signal.pause()'
+  touch "$source"
+  ! output=$(type_on server 'docker compose up -d --build') || fail "an upgrade was built on a full machine"
+  has "an upgrade on a full machine" 'Add swap space' "$output"
+  quietly site_answers 'Hello 200' blog.example.com
+  quietly on server systemctl is-active applications
+  quietly on server systemctl stop applications
+  rm "$source"
+  kill "$sampler"
+  if [[ -n $confined ]]; then
+    has "processes that the kernel has killed" 'oom_kill 0' "$(cat /run/memory-group/memory.oom_control)"
+    echo -1 >/run/memory-group/memory.limit_in_bytes
+  fi
+  say "on a full machine, an upgrade stops and the site stays online: $(grep -o -m 1 'Building the image needs.*is free' <<<"$output")"
+}
+
+check_compose_sites() {
+  local started
   quietly on server docker run --detach --name stray --label scrimp.domains=stray.example.com nginx
   await "the name of the missing network" compose_prints "Add web to the 'networks'" 'scrimp status'
   quietly type_on server 'docker compose restart lb'
@@ -312,6 +370,28 @@ replace_during_request() {
 check_compose_upgrade() {
   measure_outage follow_compose Upgrade
   measure_outage replace_during_request
+}
+
+# 'home' stands for a server that must not build. It cannot, because it has neither the sources nor the base image.
+check_compose_ready_images() {
+  local image=127.0.0.1:5000/owner/repository registry
+  install -D -m 644 -t "$work/home/root$compose_directory" "$docker/compose.yaml"
+  on home chown -R admin $compose_directory
+  quietly type_on server "cd ~/scrimp-lb; $(commands_of $compose_guide 'Build on' | sed "s|/amd64|/$(dpkg --print-architecture)|")"
+  quietly on home docker load <"$work/server/root/home/admin/sent"
+  quietly type_on home 'docker compose up -d; scrimp status; docker compose down --volumes'
+
+  printf 'version: 0.1\nstorage: {filesystem: {rootdirectory: %s}}\nhttp: {addr: "127.0.0.1:5000"}\n' "$work/registry" >"$work/registry.yaml"
+  nsenter --net=/run/netns/home docker-registry serve "$work/registry.yaml" &>/dev/null &
+  registry=$!
+  quietly on home docker tag scrimp-lb "$image"
+  await "the push of the image" on home docker push "$image"
+  quietly on home docker rmi scrimp-lb "$image"
+  quietly type_on home "$(commands_of $compose_guide 'Use the image' | sed "s|=.*/REPOSITORY|=$image|")
+    scrimp status; docker compose down --volumes"
+  kill $registry
+  rm -r "$work/home/root/home/admin/scrimp-lb"
+  say "Compose starts a loaded image, and pulls the image of a release, without building"
 }
 
 check_compose_second_machine() {

@@ -2,6 +2,8 @@
 # Machines in which systemd is the first process, and a network between them that leads nowhere else.
 
 declare -A init_of=() nspawn_of=()
+# The machine whose processes are in the memory control group /run/memory-group.
+confined=
 
 # The network 'internet' is 203.0.113.0/24. Clients and the stand-ins for providers are at 203.0.113.1.
 make_internet() {
@@ -43,6 +45,7 @@ boot() {
   mkdir "$group"
   (
     echo "$BASHPID" >"$group/cgroup.procs"
+    [[ $1 != "$confined" ]] || echo "$BASHPID" >/run/memory-group/cgroup.procs
     # A machine may set the sysctl values of its own network.
     export SYSTEMD_NSPAWN_API_VFS_WRITABLE=network SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
     options=(--capability=CAP_NET_ADMIN)
@@ -77,8 +80,11 @@ shut_down() {
 
 # on MACHINE COMMAND...: runs it as root.
 on() {
-  timeout $((2 * patience)) nsenter --all --target "${init_of[$1]}" env -i HOME=/root LANG=C.UTF-8 PATH=/usr/sbin:/usr/bin \
-    DEBIAN_FRONTEND=noninteractive "${@:2}"
+  local confine=()
+  # shellcheck disable=SC2016
+  [[ $1 != "$confined" ]] || confine=(sh -c 'echo $$ >/run/memory-group/cgroup.procs && exec "$@"' -)
+  timeout $((2 * patience)) "${confine[@]}" nsenter --all --target "${init_of[$1]}" env -i HOME=/root LANG=C.UTF-8 \
+    PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive "${@:2}"
 }
 
 show_journals() {

@@ -3,26 +3,33 @@
 # BASE_IMAGE must be Debian 12.
 ARG BASE_IMAGE=docker.io/library/debian:bookworm-slim
 
+# The heavy steps run one after the other, so that a machine with 512 MB can build the image.
+FROM ${BASE_IMAGE} AS system
+COPY app/dist/free-memory app/dist/docker/claim-memory /build/
+RUN . /build/claim-memory && apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
+RUN . /build/claim-memory && apt-get install -y -q --no-install-recommends busybox nano-tiny zip
+COPY app/dist/docker/java-modules app/dist/docker/make-root /
+RUN . /build/claim-memory && sh /make-root /out/root
+
 # The jar is the same for all processors, so this stage needs no emulation.
 FROM --platform=$BUILDPLATFORM ${BASE_IMAGE} AS build
-RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
-RUN apt-get install -y -q --no-install-recommends maven
+# The same two lines as above, so that they run once if both stages are for the same processor.
+COPY app/dist/free-memory app/dist/docker/claim-memory /build/
+RUN . /build/claim-memory && apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
+# This only makes BuildKit wait for the first stage.
+COPY --from=system /out/root/etc/passwd /tmp/
+RUN . /build/claim-memory && apt-get install -y -q --no-install-recommends maven
 WORKDIR /src
 COPY . .
 # A jar in the context that is built already.
 ARG JAR=
-RUN --mount=type=cache,target=/root/.m2 \
-    { [ -n "$JAR" ] || mvn -B -ntp -q -Pjar-only package; } \
+RUN --mount=type=cache,target=/root/.m2 . /build/claim-memory \
+ && { [ -n "$JAR" ] || MAVEN_OPTS='-Xms32m -Xmn16m -Xmx160m' mvn -B -ntp -q -T1 -Pjar-only package; } \
  && mkdir -p /out/hello \
  && cp "${JAR:-app/target/scrimp-proxy.jar}" /out/scrimp-proxy.jar \
  && javac -d /out/hello app/dist/docker/hello/Hello.java
 
-FROM ${BASE_IMAGE} AS runtime
-# The same line as above, so that it runs once if both stages are for the same processor.
-RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-17-jdk-headless binutils
-RUN apt-get install -y -q --no-install-recommends busybox nano-tiny zip
-COPY app/dist/docker/java-modules app/dist/docker/make-root /
-RUN sh /make-root /out/root
+FROM system AS runtime
 # Netty would unpack its libraries at each start, which a read-only container cannot. So they move out of the jar.
 COPY --from=build /out/scrimp-proxy.jar /out/
 RUN jar --extract --file /out/scrimp-proxy.jar META-INF/native/ \
@@ -44,7 +51,8 @@ COPY --chmod=0755 app/dist/scrimp app/dist/docker/with-secret /usr/bin/
 COPY --chmod=0755 app/dist/docker/entry /usr/local/bin/scrimp
 ENV PATH=/usr/local/bin:/usr/bin JAVA_HOME=/opt/java LANG=C.UTF-8
 # Without a usable class archive, every start would be slow. With -Xshare:on, Java fails instead of going without.
-RUN mkdir /data /shared && chown scrimplb:scrimplb /data /shared \
+RUN --mount=type=bind,from=system,source=/build,target=/build . /build/claim-memory \
+ && mkdir /data /shared && chown scrimplb:scrimplb /data /shared \
  && scrimp jvm-options backend --archive /var/cache/scrimplb >/var/cache/scrimplb/jvm.options \
  && grep SharedArchiveFile /var/cache/scrimplb/jvm.options \
  && /opt/java/bin/java @/var/cache/scrimplb/jvm.options -Xshare:on -jar /usr/share/scrimplb/scrimp-proxy.jar --version

@@ -1,7 +1,7 @@
 name: scrimp
 services:
   lb:
-    image: scrimp-lb
+    image: ${RELEASE_IMAGE:-scrimp-lb}
     build: {context: ../../.., dockerfile: app/dist/docker/Dockerfile}
     pull_policy: never
     command: lb --docker

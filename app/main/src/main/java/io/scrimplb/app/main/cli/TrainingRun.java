@@ -3,6 +3,7 @@ package io.scrimplb.app.main.cli;
 import io.scrimplb.app.core.cli.CommandSpecs;
 import io.scrimplb.app.core.cli.ExitCode;
 import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.main.runtime.ProgramClasses;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.model.schema.ConfigException;
 import java.io.IOException;
@@ -37,6 +38,7 @@ public final class TrainingRun {
         Main.setDefaults();
         try {
             run();
+            ProgramClasses.loadAll();
         } catch (IOException | GeneralSecurityException | ConfigException | StartException | RuntimeException e) {
             System.err.println(CommandSpecs.oneLine(e));
             System.exit(ExitCode.FAILURE);

@@ -9,6 +9,7 @@ import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
 import org.slf4j.Logger;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Preloads classes, so that the process keeps working if an upgrade overwrites its jar. The JVM normally loads each
  * class on first use, which fails once the jar has changed.
  */
-final class ProgramClasses {
+public final class ProgramClasses {
     private static final Logger log = LoggerFactory.getLogger(ProgramClasses.class);
     private static final String OWN = "io/scrimplb/";
     private static final String SUFFIX = ".class";
@@ -76,6 +77,12 @@ final class ProgramClasses {
         }
     }
 
+    /** Loads all of our classes, so that a training run puts them into the class data archive. */
+    public static void loadAll() {
+        File jar = new File(System.getProperty("java.class.path", ""));
+        loadPackages(jar, ProgramClasses.class.getClassLoader(), any -> true);
+    }
+
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
         // The CLI packages need no preloading. The command that started this process is already loaded, and no other
         // command will run in it.
@@ -106,6 +113,10 @@ final class ProgramClasses {
      * @param except packages that must not be preloaded
      */
     static void load(File program, ClassLoader loader, List<String> except) {
+        loadPackages(program, loader, name -> loader.getDefinedPackage(name) != null && !except.contains(name));
+    }
+
+    private static void loadPackages(File program, ClassLoader loader, Predicate<String> wanted) {
         try (JarFile jar = new JarFile(program)) {
             jar.stream()
                     .map(ZipEntry::getName)
@@ -113,7 +124,7 @@ final class ProgramClasses {
                             name.startsWith(OWN) && name.endsWith(SUFFIX) && !name.endsWith("/package-info.class"))
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
-                    .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
+                    .filter(name -> wanted.test(name.substring(0, name.lastIndexOf('.'))))
                     // Finish filtering before loading any class. Otherwise, our own loading could make unused packages
                     // appear to be in use.
                     .toList()
@@ -121,10 +132,6 @@ final class ProgramClasses {
         } catch (IOException e) {
             log.debug("cannot preload the classes in {}", program, e);
         }
-    }
-
-    private static boolean inUse(String packageName, ClassLoader loader, List<String> except) {
-        return loader.getDefinedPackage(packageName) != null && !except.contains(packageName);
     }
 
     private static void load(String name, ClassLoader loader) {

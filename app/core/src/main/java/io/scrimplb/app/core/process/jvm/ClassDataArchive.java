@@ -1,23 +1,22 @@
 package io.scrimplb.app.core.process.jvm;
 
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
-import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.scrimplb.app.core.process.Worker;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.jar.JarFile;
-import java.util.zip.ZipEntry;
 
 /**
  * A CDS (class data sharing) archive of this program; see JEP 310 and 350. The archive speeds up startup and lets
@@ -25,11 +24,15 @@ import java.util.zip.ZipEntry;
  *
  * <p>An archive works with only one jar and one JVM build, so its file name identifies both. Outdated archives are
  * replaced. If an archive turns out to be incompatible, the JVM simply ignores it.
+ *
+ * <p>The JVM needs about 35 KB for each class that it writes, which is too much for a small machine. So the archive has
+ * two layers, which are written one after the other: a static one for the JDK and the libraries, and a dynamic one for
+ * our own classes.
  */
 public final class ClassDataArchive {
     private static final String PREFIX = "classes-";
     private static final String SUFFIX = ".jsa";
-    private static final String CLASS = ".class";
+    private static final String OWN = "io/scrimplb/";
     private static final String TRAINING_RUN = "io.scrimplb.app.main.cli.TrainingRun";
 
     /** The system property that tells a process that it was started with a class archive. */
@@ -42,12 +45,14 @@ public final class ClassDataArchive {
 
     private final Path jar;
     private final Path directory;
-    private final Path file;
+    private final Path base;
+    private final Path top;
 
-    private ClassDataArchive(Path jar, Path directory, Path file) {
+    private ClassDataArchive(Path jar, Path directory, String name) {
         this.jar = jar;
         this.directory = directory;
-        this.file = file;
+        this.base = directory.resolve(PREFIX + name + "-base" + SUFFIX);
+        this.top = directory.resolve(PREFIX + name + SUFFIX);
     }
 
     /**
@@ -57,10 +62,13 @@ public final class ClassDataArchive {
      */
     public static ClassDataArchive of(Path jar, Path directory) throws IOException {
         String version = Runtime.version().toString().replaceAll("[^0-9A-Za-z.+-]", "");
-        // Identify the jar by size and modification time, as the JVM does.
-        String program = Files.size(jar) + "-" + Files.getLastModifiedTime(jar).to(TimeUnit.SECONDS);
+        // An archive contains the paths of the jar and of its base layer, and the jar's size and modification time.
+        Path real = jar.toRealPath();
         Path absolute = directory.toAbsolutePath().normalize();
-        return new ClassDataArchive(jar, absolute, absolute.resolve(PREFIX + version + "-" + program + SUFFIX));
+        String place = Integer.toHexString((real + " " + absolute).hashCode());
+        String program =
+                Files.size(real) + "-" + Files.getLastModifiedTime(real).to(TimeUnit.SECONDS);
+        return new ClassDataArchive(real, absolute, version + "-" + program + "-" + place);
     }
 
     /**
@@ -76,33 +84,51 @@ public final class ClassDataArchive {
         if (rights != null && rights.readAttributes().permissions().contains(PosixFilePermission.OTHERS_WRITE)) {
             throw new IOException("this directory is world-writable, so any user could inject code into the program");
         }
-        if (Files.isRegularFile(file)) {
+        if (exists()) {
             return;
         }
-        Path work = Files.createTempDirectory(directory, "making-classes");
-        try {
-            Path list = work.resolve("list");
-            Path created = work.resolve("archive");
-            train(list);
-            Files.write(list, ownClasses(), StandardOpenOption.APPEND);
-            // Create the archive with G1, the only garbage collector that can include heap objects in it.
-            run(
-                    "-XX:+UseG1GC",
-                    "-Xshare:dump",
-                    "-XX:SharedClassListFile=" + list,
-                    "-XX:SharedArchiveFile=" + created,
-                    "-cp",
-                    jar.toString());
-            removeOthers();
-            Files.move(created, file, ATOMIC_MOVE, REPLACE_EXISTING);
-        } finally {
-            try (DirectoryStream<Path> left = Files.newDirectoryStream(work)) {
-                for (Path leftover : left) {
-                    Files.deleteIfExists(leftover);
-                }
+        // Without the lock, one process could replace the base layer on which another one is building.
+        try (FileChannel lock = FileChannel.open(directory.resolve("writing.lock"), CREATE, WRITE)) {
+            lock.lock();
+            if (!exists()) {
+                write();
             }
-            Files.deleteIfExists(work);
         }
+    }
+
+    private boolean exists() {
+        return Files.isRegularFile(base) && Files.isRegularFile(top);
+    }
+
+    private void write() throws IOException, InterruptedException {
+        Path list = directory.resolve("writing.list");
+        Path newTop = directory.resolve("writing.top");
+        removeOthers();
+        try {
+            writeBase(list);
+            train("-XX:SharedArchiveFile=" + base, "-XX:ArchiveClassesAtExit=" + newTop);
+            Files.move(newTop, top, ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(list);
+            Files.deleteIfExists(newTop);
+        }
+    }
+
+    private void writeBase(Path list) throws IOException, InterruptedException {
+        train("-XX:DumpLoadedClassList=" + list);
+        // The commands extend picocli, whose class files are too old for a dynamic archive.
+        List<String> classes = Files.readAllLines(list).stream()
+                .filter(line -> !line.contains(OWN) || (line.startsWith(OWN) && line.contains("/cli/")))
+                .toList();
+        Files.write(list, classes);
+        // Use G1, the only garbage collector that can include heap objects in an archive.
+        run(List.of(
+                "-XX:+UseG1GC",
+                "-Xshare:dump",
+                "-XX:SharedClassListFile=" + list,
+                "-XX:SharedArchiveFile=" + base,
+                "-cp",
+                jar.toString()));
     }
 
     private void removeOthers() throws IOException {
@@ -118,17 +144,16 @@ public final class ClassDataArchive {
      * Runs the program briefly to record which classes it loads. A failed run is retried once, because another program
      * may have taken a port that the run needed.
      */
-    private void train(Path list) throws IOException, InterruptedException {
-        String[] arguments = {
-            "-XX:TieredStopAtLevel=1",
-            "-XX:+UseSerialGC",
-            "-XX:DumpLoadedClassList=" + list,
-            // Repeat the Add-Opens entry of the jar's manifest, which the JVM ignores when started with -cp.
-            "--add-opens=java.base/java.nio=ALL-UNNAMED",
-            "-cp",
-            jar.toString(),
-            TRAINING_RUN
-        };
+    private void train(String... recording) throws IOException, InterruptedException {
+        List<String> arguments = new ArrayList<>(List.of(recording));
+        arguments.addAll(List.of(
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UseSerialGC",
+                // Repeat the Add-Opens entry of the jar's manifest, which the JVM ignores when started with -cp.
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "-cp",
+                jar.toString(),
+                TRAINING_RUN));
         try {
             run(arguments);
         } catch (IOException first) {
@@ -136,23 +161,12 @@ public final class ClassDataArchive {
         }
     }
 
-    /** Returns the names of all Scrimp classes in the jar, for inclusion in the archive. */
-    private List<String> ownClasses() throws IOException {
-        try (JarFile program = new JarFile(jar.toFile())) {
-            return program.stream()
-                    .map(ZipEntry::getName)
-                    .filter(name -> name.startsWith("io/scrimplb/") && name.endsWith(CLASS))
-                    .map(name -> name.substring(0, name.length() - CLASS.length()))
-                    .toList();
-        }
-    }
-
     /** Runs a JVM until it ends. */
-    private static void run(String... arguments) throws IOException, InterruptedException {
+    private static void run(List<String> arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(List.of("-Xmx128m", "-Xlog:disable", "-Xlog:all=error:stderr"));
-        command.addAll(List.of(arguments));
+        command.addAll(List.of("-Xms8m", "-Xmn4m", "-Xmx128m", "-Xlog:disable", "-Xlog:all=error:stderr"));
+        command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.endsWith("JAVA_OPTIONS") || key.equals("JAVA_TOOL_OPTIONS"));
         awaitSuccess(builder.start());
@@ -192,7 +206,7 @@ public final class ClassDataArchive {
      */
     public List<String> options() {
         return List.of(
-                "-XX:SharedArchiveFile=" + file,
+                "-XX:SharedArchiveFile=" + top,
                 "-D" + GIVEN + "=true",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0",
