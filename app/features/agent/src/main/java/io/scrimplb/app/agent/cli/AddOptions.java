@@ -94,9 +94,9 @@ final class AddOptions {
     String accessOptions() {
         StringBuilder text = new StringBuilder();
         unset.get().forEach(key -> text.append(" --unset ").append(QuotedText.forShell(key)));
-        users.get().forEach(user -> text.append(" --password ").append(QuotedText.forShell(user)));
-        login.get().ifPresent(name -> text.append(" --login ").append(QuotedText.forShell(name)));
-        networks.get().forEach(network -> text.append(" --allow ").append(QuotedText.forShell(network)));
+        for (String key : EverydayAccess.KEYS) {
+            given(key).forEach(value -> text.append(" --" + key + " " + QuotedText.forShell(value)));
+        }
         return text.toString();
     }
 

@@ -423,7 +423,7 @@ public final class Parents implements Feature {
         }
 
         @Override
-        public void notFound(ClusterProblem problem) {
+        public void reportNotFound(ClusterProblem problem) {
             problems.reportNotFound(problem);
         }
     }
@@ -466,7 +466,7 @@ public final class Parents implements Feature {
          * Records why some applications could not be announced to the parent load balancers. Replaces the previous list,
          * and logs the problems that are new.
          */
-        synchronized void leftOut(List<Problem> problems) {
+        synchronized void setLeftOut(List<Problem> problems) {
             leftOut.set(problems.stream().distinct().limit(MAX_LEFT_OUT).toList())
                     .begun()
                     .forEach(problem -> log.warn("{}", problem.sentence()));

@@ -100,7 +100,7 @@ public record StatusCommand(CommandContext context) {
         if (!applications.isEmpty()) {
             out.println();
             (fleet.isBackend() ? offered(applications) : applications(fleet, applications)).forEach(out::println);
-            more(applications, out);
+            printOmitted(applications, out);
         }
         out.println();
         TextTable members = new TextTable("MACHINE", "ROLE", "ADDRESS", "STATE");
