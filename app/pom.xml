@@ -14,7 +14,7 @@
 
   <modules>
     <module>model</module>
-    <module>core</module>
+    <module>platform</module>
     <module>routing</module>
     <module>roles</module>
     <!-- Lists the feature modules. -->

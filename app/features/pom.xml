@@ -15,7 +15,7 @@
 
   <!-- None of them may depend on another. ScrimpModules has the same list. -->
   <modules>
-    <module>agent</module>
+    <module>hosting</module>
     <module>acme</module>
     <module>access</module>
     <module>files</module>
@@ -27,12 +27,12 @@
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-agent</artifactId>
+      <artifactId>scrimp-hosting</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-agent</artifactId>
+      <artifactId>scrimp-hosting</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

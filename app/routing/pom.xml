@@ -15,12 +15,12 @@
   <dependencies>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-core</artifactId>
+      <artifactId>scrimp-platform</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-core</artifactId>
+      <artifactId>scrimp-platform</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

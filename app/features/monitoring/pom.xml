@@ -33,7 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.scrimplb</groupId>
-      <artifactId>scrimp-core</artifactId>
+      <artifactId>scrimp-platform</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

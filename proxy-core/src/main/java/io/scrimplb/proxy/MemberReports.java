@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * the endpoints' state directly, so no new spec has to be compiled. Thread-safe.
  */
 public final class MemberReports {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberReports.class);
+    private static final Logger log = LoggerFactory.getLogger(MemberReports.class);
 
     /** Maximum number of endpoints probed per call to {@link #tryStandbys}. */
     private static final int MAX_TRIED = 4;
@@ -300,7 +300,7 @@ public final class MemberReports {
                 });
             }
         } catch (RejectedExecutionException e) {
-            LOG.trace("the proxy has already been closed");
+            log.trace("the proxy has already been closed");
         }
     }
 

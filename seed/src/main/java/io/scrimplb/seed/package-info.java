@@ -10,7 +10,7 @@
  *   <li>Write {@code provider/XyzSeedProvider} with a static {@code create}. {@code DnsSeedProvider} is an example that
  *       only reads, {@code HttpSeedProvider} one that also writes.
  *   <li>Add its type and its keys to {@code provider/SeedProviders}.
- *   <li>Describe its keys in {@code io.scrimplb.app.core.config.ProviderSchema}, which checks the configuration and writes its
+ *   <li>Describe its keys in {@code io.scrimplb.app.platform.config.ProviderSchema}, which checks the configuration and writes its
  *       reference page. {@code ProviderSchemaTest} fails until both know the same keys.
  *   <li>Add it to the table of providers in {@code app/docs/getting-started/more-machines.md}.
  * </ol>

@@ -59,7 +59,7 @@ public final class AnnouncementExchange {
         void send(Member to, byte[] message);
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(AnnouncementExchange.class);
+    private static final Logger log = LoggerFactory.getLogger(AnnouncementExchange.class);
 
     private final WireCodec codec = new WireCodec();
     private final OwnAnnouncement own = new OwnAnnouncement();
@@ -384,7 +384,7 @@ public final class AnnouncementExchange {
     }
 
     private void reportProblem(ClusterProblem problem) {
-        LOG.warn("{}", problem);
+        log.warn("{}", problem);
         events.problemFound(problem);
     }
 

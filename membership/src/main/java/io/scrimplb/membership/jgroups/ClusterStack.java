@@ -35,7 +35,7 @@ record ClusterStack(
         SeedDiscovery discovery,
         PartitionMerger merger,
         FailureDetector failures) {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterStack.class);
+    private static final Logger log = LoggerFactory.getLogger(ClusterStack.class);
 
     /**
      * How long a backend waits before retrying its join request. A missing reply usually just means that the
@@ -151,9 +151,9 @@ record ClusterStack(
                     .close();
             WireCodec codec = new WireCodec();
             byte[] query = codec.encode(new WireMessage.Query(WireMessage.NOTHING_KNOWN));
-            LOG.trace("warmed up: {}", codec.decode(query, 0, query.length));
+            log.trace("warmed up: {}", codec.decode(query, 0, query.length));
         } catch (Exception e) {
-            LOG.debug("warming up failed; the classes are loaded when they are needed: {}", e.toString());
+            log.debug("warming up failed; the classes are loaded when they are needed: {}", e.toString());
         }
     }
 }

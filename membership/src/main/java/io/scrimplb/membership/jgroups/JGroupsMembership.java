@@ -46,7 +46,7 @@ import org.slf4j.LoggerFactory;
 
 /** Membership in a JGroups cluster, over our own {@link MemberNetwork}. */
 public final class JGroupsMembership implements Membership {
-    private static final Logger LOG = LoggerFactory.getLogger(JGroupsMembership.class);
+    private static final Logger log = LoggerFactory.getLogger(JGroupsMembership.class);
     /**
      * How long a starting load balancer waits for the seed list. After that it creates its own cluster, which can merge
      * with an existing one later.
@@ -225,7 +225,7 @@ public final class JGroupsMembership implements Membership {
     @Override
     public void runWhenJoined(Runnable task) {
         joined.thenRun(task).exceptionally(fault -> {
-            LOG.error("a task that waited for the cluster failed", fault);
+            log.error("a task that waited for the cluster failed", fault);
             return null;
         });
     }
@@ -349,7 +349,7 @@ public final class JGroupsMembership implements Membership {
         seedReader.start();
         startThread("scrimp-join", this::join);
         if (spec.role() == Role.LOAD_BALANCER && !joinsSoon()) {
-            LOG.warn("starting without the cluster '{}'; still searching for it", spec.clusterName());
+            log.warn("starting without the cluster '{}'; still searching for it", spec.clusterName());
         }
     }
 
@@ -388,25 +388,25 @@ public final class JGroupsMembership implements Membership {
             try {
                 // Wait for the seeds first. A search without them would fail and delay joining by half a second.
                 if (!seedReader.awaitFirst(FIRST_SEEDS_MILLIS) && spec.role() == Role.LOAD_BALANCER) {
-                    LOG.warn("reading the addresses of the other load balancers is slow; this load balancer is"
+                    log.warn("reading the addresses of the other load balancers is slow; this load balancer is"
                             + " starting alone, and will join the others once it has read their addresses");
                 }
                 stack.channel().connect(spec.clusterName());
                 joined.complete(null);
                 return;
             } catch (SeedDiscovery.JoinAbortedException e) {
-                LOG.debug("closed while joining");
+                log.debug("closed while joining");
                 return;
             } catch (Throwable e) {
                 if (closing.get()) {
                     return;
                 }
-                LOG.debug("joining failed", e);
+                log.debug("joining failed", e);
                 String message =
                         "joining the cluster '" + spec.clusterName() + "' failed, trying again: " + e.getMessage();
                 if (!message.equals(logged)) {
                     logged = message;
-                    LOG.warn(message);
+                    log.warn(message);
                     dispatcher.reportNotFound(ClusterProblem.Kind.JOIN_PENDING.of(message));
                 }
             }

@@ -54,14 +54,14 @@ import org.slf4j.LoggerFactory;
  * Processes all JGroups events in order on a dedicated thread, which also calls the {@link MembershipEvents}.
  */
 final class MembershipDispatcher implements Receiver, AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MembershipDispatcher.class);
+    private static final Logger log = LoggerFactory.getLogger(MembershipDispatcher.class);
 
     private final Member self;
     private final MembershipEvents events;
     private final Consumer<ClusterView> whenViewChanged;
     private final AnnouncementExchange exchange;
     private final ScheduledExecutorService thread;
-    private final FailureLog failures = new FailureLog(LOG, "membership events");
+    private final FailureLog failures = new FailureLog(log, "membership events");
 
     private final LongAdder dropped = new LongAdder();
     private final AtomicBoolean suspectsChanged = new AtomicBoolean();
@@ -284,7 +284,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
             try {
                 nextRun = thread.schedule(guarded(this::runDue), delay, TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException e) {
-                LOG.trace("already closed");
+                log.trace("already closed");
             }
         }
     }
@@ -313,7 +313,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         } catch (Exception e) {
             // Sending fails when this member or the recipient is leaving the cluster. There is no need to retry here,
             // because unanswered queries are repeated for as long as both remain members.
-            LOG.debug("cannot send to {}: {}", to.name(), e.getMessage());
+            log.debug("cannot send to {}: {}", to.name(), e.getMessage());
         }
     }
 
@@ -321,7 +321,7 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         try {
             thread.execute(guarded(task));
         } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
+            log.trace("already closed");
         }
     }
 

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * logged at once. Other errors are logged after a few seconds, in case the load balancer is still starting.
  */
 final class SeedDiagnosis {
-    private static final Logger LOG = LoggerFactory.getLogger(SeedDiagnosis.class);
+    private static final Logger log = LoggerFactory.getLogger(SeedDiagnosis.class);
     /** How long to search before logging an unreachable seed. */
     static final long GRACE_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(4);
     /** The delay before warning that the member at a seed address has not joined any cluster. */
@@ -103,7 +103,7 @@ final class SeedDiagnosis {
                 SILENT.hint());
         if ((outcome == DialResult.Outcome.NO_ANSWER || outcome == DialResult.Outcome.CONNECTION_REFUSED)
                 && !problem.equals(logged.put(address, problem))) {
-            LOG.warn("{}; still trying", problem);
+            log.warn("{}; still trying", problem);
             problemListener.accept(problem);
         }
     }
@@ -148,7 +148,7 @@ final class SeedDiagnosis {
         }
         news.forEach((cause, at) -> {
             ClusterProblem problem = notFound(at, cause);
-            LOG.warn("{}; still trying", problem);
+            log.warn("{}; still trying", problem);
             problemListener.accept(problem);
         });
     }

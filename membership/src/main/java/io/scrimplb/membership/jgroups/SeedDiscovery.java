@@ -57,7 +57,7 @@ final class SeedDiscovery extends Discovery {
         }
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(SeedDiscovery.class);
+    private static final Logger log = LoggerFactory.getLogger(SeedDiscovery.class);
     /** Timeout for a discovery request. */
     private static final long SEARCH_MILLIS = 400;
     /** Delay after the first unsuccessful search. It grows with each retry, up to the maximum. */
@@ -249,7 +249,7 @@ final class SeedDiscovery extends Discovery {
         try {
             down_prot.down(request);
         } catch (RuntimeException e) {
-            LOG.debug("cannot send a discovery request to {}: {}", request.getDest(), e.getMessage());
+            log.debug("cannot send a discovery request to {}: {}", request.getDest(), e.getMessage());
         }
     }
 
@@ -302,7 +302,7 @@ final class SeedDiscovery extends Discovery {
         // Do not log the same line twice in a row. Also do not report an empty seed list before the list has been read.
         if ((resolved.read() || !addresses.isEmpty()) && !line.equals(logged)) {
             logged = line;
-            LOG.info(line);
+            log.info(line);
         }
     }
 
@@ -310,7 +310,7 @@ final class SeedDiscovery extends Discovery {
         long jittered = millis * 3 / 4 + ThreadLocalRandom.current().nextLong(millis / 2 + 1);
         try {
             boolean woken = wake.tryAcquire(jittered, TimeUnit.MILLISECONDS);
-            LOG.trace("searching again, woken {}", woken);
+            log.trace("searching again, woken {}", woken);
         } catch (InterruptedException e) {
             givenUp = true;
             Thread.currentThread().interrupt();

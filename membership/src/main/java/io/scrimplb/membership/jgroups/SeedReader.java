@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * otherwise. Host names are resolved on the same thread, so no other thread blocks on the source or on DNS.
  */
 final class SeedReader implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(SeedReader.class);
+    private static final Logger log = LoggerFactory.getLogger(SeedReader.class);
     /** Maximum number of seeds. Additional seeds are ignored. */
     private static final int MAX_SEEDS = 64;
     /** Initial polling interval while searching for other members. It grows up to a maximum. */
@@ -44,7 +44,7 @@ final class SeedReader implements AutoCloseable {
 
     private static final double JITTER = 0.2;
 
-    private final FailureLog failures = new FailureLog(LOG, "reading the seeds");
+    private final FailureLog failures = new FailureLog(log, "reading the seeds");
     private final SeedProvider provider;
     private final boolean overwritten;
     private final long longestSearchingMillis;
@@ -112,7 +112,7 @@ final class SeedReader implements AutoCloseable {
                 readAndScheduleNext();
             });
         } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
+            log.trace("already closed");
         }
     }
 
@@ -151,7 +151,7 @@ final class SeedReader implements AutoCloseable {
         try {
             next = thread.schedule(this::readAndScheduleNext, Math.round(millis * jitter), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
+            log.trace("already closed");
         }
     }
 
@@ -167,11 +167,11 @@ final class SeedReader implements AutoCloseable {
                     true, listed.bySeed(), resolve(provider.fallback()).addresses());
             if (failing) {
                 failing = false;
-                LOG.info("the seeds at {} can be read again", provider.location());
+                log.info("the seeds at {} can be read again", provider.location());
             }
         } catch (SeedCorruptException e) {
             if (overwritten) {
-                LOG.debug("the seeds cannot be read: {}", e.getMessage());
+                log.debug("the seeds cannot be read: {}", e.getMessage());
             } else {
                 failed(String.valueOf(e.getMessage()));
             }
@@ -179,7 +179,7 @@ final class SeedReader implements AutoCloseable {
             failed(String.valueOf(e.getMessage()));
         } catch (Throwable e) {
             // Keep polling even after an unexpected error, such as a bug in the provider or a missing class.
-            LOG.debug("seed provider {} failed", provider.type(), e);
+            log.debug("seed provider {} failed", provider.type(), e);
             failed("provider " + provider.type() + " failed unexpectedly: " + e);
         }
     }
@@ -188,7 +188,7 @@ final class SeedReader implements AutoCloseable {
         if (!failing && !thread.isShutdown()) {
             failing = true;
             var problem = ClusterProblem.Kind.SEED_SOURCE_FAILED.of("the seeds cannot be read, trying again: " + why);
-            LOG.warn("{}", problem);
+            log.warn("{}", problem);
             problemListener.accept(problem);
         }
     }
@@ -206,7 +206,7 @@ final class SeedReader implements AutoCloseable {
                         .map(address -> new IpAddress(address, seed.port()))
                         .toList();
             } catch (UnknownHostException e) {
-                LOG.debug("the name of seed {} cannot be resolved now", seed.address());
+                log.debug("the name of seed {} cannot be resolved now", seed.address());
             }
             resolved += addresses.size();
             bySeed.put(seed.hostPort(), addresses);

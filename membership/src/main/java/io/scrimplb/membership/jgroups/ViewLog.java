@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /** Logs what a new view means for this member. Not thread-safe. */
 final class ViewLog {
-    private static final Logger LOG = LoggerFactory.getLogger(ViewLog.class);
+    private static final Logger log = LoggerFactory.getLogger(ViewLog.class);
 
     private final String clusterName;
     private final Role role;
@@ -25,7 +25,7 @@ final class ViewLog {
         String size = view.alone() ? "alone" : view.members().size() + " members";
         if (!sawCluster) {
             sawCluster = true;
-            LOG.info(
+            log.info(
                     "{} the cluster '{}' as {}, {}",
                     view.alone() ? "founded" : "joined",
                     clusterName,
@@ -33,9 +33,9 @@ final class ViewLog {
                     size);
         } else if (role == Role.BACKEND && has != hasLoadBalancer) {
             if (has) {
-                LOG.info("reconnected to a load balancer in the cluster '{}', {}", clusterName, size);
+                log.info("reconnected to a load balancer in the cluster '{}', {}", clusterName, size);
             } else {
-                LOG.warn("no load balancer is left in the cluster '{}'; searching for one", clusterName);
+                log.warn("no load balancer is left in the cluster '{}'; searching for one", clusterName);
             }
         }
         hasLoadBalancer = has;

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 
 /** Binds the cluster port. */
 final class ClusterPort {
-    private static final Logger LOG = LoggerFactory.getLogger(ClusterPort.class);
+    private static final Logger log = LoggerFactory.getLogger(ClusterPort.class);
     /** Size of the kernel's accept queue. */
     private static final int BACKLOG = 1024;
 
@@ -44,7 +44,7 @@ final class ClusterPort {
             ChannelFuture bound = bind(new InetSocketAddress(at, port), loop, accepted);
             if (bound.isSuccess()) {
                 if (port != spec.bindPort()) {
-                    LOG.info("cluster port {} is taken; using {}", spec.bindPort(), port);
+                    log.info("cluster port {} is taken; using {}", spec.bindPort(), port);
                 }
                 return bound.channel();
             }
@@ -67,7 +67,7 @@ final class ClusterPort {
         loop.schedule(() -> {}, 1, TimeUnit.MILLISECONDS).awaitUninterruptibly();
         ChannelFuture bound = bind(new InetSocketAddress(address, old.getPort()), loop, accepted);
         if (!bound.isSuccess()) {
-            LOG.error(
+            log.error(
                     "other machines cannot join, because cluster port {} cannot be bound on {}: stop the program that"
                             + " uses the port, or set 'port' to a different value, and restart",
                     old.getPort(),

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * called on the event loop unless stated otherwise.
  */
 final class MemberConnection {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
+    private static final Logger log = LoggerFactory.getLogger(MemberConnection.class);
 
     /** Timeout for delivering the final control frame. */
     private static final long CLOSE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -258,7 +258,7 @@ final class MemberConnection {
             closeForViolation(String.valueOf(cause.getMessage()));
             return;
         }
-        LOG.debug("the connection with {} failed: {}", remote(), cause.toString());
+        log.debug("the connection with {} failed: {}", remote(), cause.toString());
         if (state == State.OPEN && cause instanceof IOException) {
             // Close the connection without reporting the peer, because an I/O error is not a protocol violation.
             fail(result);

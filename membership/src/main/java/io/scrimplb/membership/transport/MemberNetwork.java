@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * must be called on the event loop.
  */
 public final class MemberNetwork implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
+    private static final Logger log = LoggerFactory.getLogger(MemberNetwork.class);
 
     private static final long CLOSE_MILLIS = 250;
     private static final long SWEEP_MILLIS = 500;
@@ -127,7 +127,7 @@ public final class MemberNetwork implements AutoCloseable {
                 scheduleSweeps(isAlone);
             }
         } catch (RuntimeException e) {
-            LOG.error("checking the cluster's connections failed; trying again", e);
+            log.error("checking the cluster's connections failed; trying again", e);
         } catch (OutOfMemoryError e) {
             // Retry on the next sweep. Letting the error propagate would cancel the timer.
         }
@@ -281,7 +281,7 @@ public final class MemberNetwork implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
+            log.trace("already closed");
         }
         handshakes.close();
     }
@@ -320,7 +320,7 @@ public final class MemberNetwork implements AutoCloseable {
         try {
             loop.execute(() -> sendByDialling(to, at, copy));
         } catch (RejectedExecutionException e) {
-            LOG.trace("already closed");
+            log.trace("already closed");
         }
     }
 

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * on a host with many interfaces.
  */
 final class NetworkWatch implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
+    private static final Logger log = LoggerFactory.getLogger(NetworkWatch.class);
 
     /** The number of {@code sweep} calls per network check. */
     private static final int SWEEPS_PER_CHECK = 4;
@@ -144,7 +144,7 @@ final class NetworkWatch implements AutoCloseable {
             if (!lost.isEmpty()) {
                 String addresses =
                         lost.stream().map(InetAddress::getHostAddress).sorted().collect(Collectors.joining(", "));
-                LOG.info("this host lost the address {}: reconnecting to the cluster", addresses);
+                log.info("this host lost the address {}: reconnecting to the cluster", addresses);
                 loop.execute(() -> connections.abortFrom(lost));
             }
             for (InetAddress gone : listening.check(listenAddresses)) {
@@ -156,9 +156,9 @@ final class NetworkWatch implements AutoCloseable {
             }
 
         } catch (RejectedExecutionException e) {
-            LOG.debug("skipped the network check", e);
+            log.debug("skipped the network check", e);
         } catch (RuntimeException e) {
-            LOG.error("checking the network failed; trying again", e);
+            log.error("checking the network failed; trying again", e);
         } catch (OutOfMemoryError e) {
             // Retry on the next check.
         } finally {
@@ -167,7 +167,7 @@ final class NetworkWatch implements AutoCloseable {
     }
 
     private void report(ClusterProblem problem) {
-        LOG.warn("{}", problem);
+        log.warn("{}", problem);
         problemListener.accept(problem);
     }
 

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * otherwise fill the log. Confined to the event loop, except that any thread may read the two counters.
  */
 final class RefusalLog {
-    private static final Logger LOG = LoggerFactory.getLogger(RefusalLog.class);
+    private static final Logger log = LoggerFactory.getLogger(RefusalLog.class);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final LongAdder count = new LongAdder();
@@ -44,7 +44,7 @@ final class RefusalLog {
             last = from;
             why = reason;
         }
-        LOG.debug("refused {}: {}", from, reason);
+        log.debug("refused {}: {}", from, reason);
     }
 
     /** Logs a summary of the newly refused connections, at most once a minute. */
@@ -56,7 +56,7 @@ final class RefusalLog {
             return;
         }
         InetAddress from = last;
-        LOG.warn(
+        log.warn(
                 "refused {} on the cluster port, most recently from {}: {}",
                 fresh == 1 ? "a connection" : fresh + " connections",
                 from == null ? "an unknown address" : IpLiteral.toText(from),

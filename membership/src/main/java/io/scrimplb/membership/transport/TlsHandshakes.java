@@ -32,7 +32,7 @@ final class TlsHandshakes implements AutoCloseable {
     /** Name of the TLS handler in a pipeline. */
     static final String HANDLER = "tls";
 
-    private static final Logger LOG = LoggerFactory.getLogger(TlsHandshakes.class);
+    private static final Logger log = LoggerFactory.getLogger(TlsHandshakes.class);
 
     private static final List<String> PROTOCOLS = List.of(ControlCodec.APPLICATION_PROTOCOL);
 
@@ -134,7 +134,7 @@ final class TlsHandshakes implements AutoCloseable {
         try {
             credentials().adopt(certificate);
         } catch (TrustException e) {
-            LOG.debug("ignoring the certificate that a member sent: {}", e.getMessage());
+            log.debug("ignoring the certificate that a member sent: {}", e.getMessage());
         }
     }
 

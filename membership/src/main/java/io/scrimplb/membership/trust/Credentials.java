@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * server sees only the alert {@code certificate_unknown}.
  */
 public final class Credentials {
-    private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
+    private static final Logger log = LoggerFactory.getLogger(Credentials.class);
 
     /**
      * The current certificates and signing keys.
@@ -338,7 +338,7 @@ public final class Credentials {
         try {
             HandshakeWarmUp.run(this);
         } catch (SSLException | RuntimeException e) {
-            LOG.debug("warming up TLS failed: {}", e.toString());
+            log.debug("warming up TLS failed: {}", e.toString());
         }
     }
 

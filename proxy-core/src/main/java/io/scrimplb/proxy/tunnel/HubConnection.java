@@ -176,7 +176,7 @@ final class HubConnection extends TunnelConnection {
         if (wire == null || stream == null || stream.isConnected()) {
             return;
         }
-        if (head.status() != null && AgentConnection.CONNECTED.contentEquals(head.status())) {
+        if (head.status() != null && SpokeConnection.CONNECTED.contentEquals(head.status())) {
             stream.connected();
             if (retired) {
                 stream.onGoAway();

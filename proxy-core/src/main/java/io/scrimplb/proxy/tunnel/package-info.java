@@ -1,7 +1,7 @@
 /**
  * Reverse tunnels, through which a load balancer reaches endpoints over a connection that their backend has opened.
  *
- * <p>A tunnel is an HTTP/2 connection with reversed roles. The backend ({@link io.scrimplb.proxy.tunnel.TunnelAgent})
+ * <p>A tunnel is an HTTP/2 connection with reversed roles. The backend ({@link io.scrimplb.proxy.tunnel.TunnelSpoke})
  * opens the connection but acts as the server. The load balancer ({@link io.scrimplb.proxy.tunnel.TunnelHub}) accepts
  * the connection but acts as the client. Each connection to an endpoint is one CONNECT stream (RFC 9113, 8.5) that
  * carries the same bytes as a socket would, so the rest of the proxy does not need to know about tunnels.
@@ -12,7 +12,7 @@
  * without the flag predate the request. This check needs no extra frame and no round trip.
  *
  * <p>Each UDP flow also uses one stream, with a custom method and a length prefix before each datagram ({@code
- * DatagramFrames}). The backend opens a socket for each flow ({@code AgentFlows}).
+ * DatagramFrames}). The backend opens a socket for each flow ({@code SpokeFlows}).
  *
  * <p>{@code TunnelConnection} and {@code TunnelStream} are confined to the tunnel thread. {@code StreamChannel} is the
  * other half of a stream, and runs on the request's event loop. The two halves share no state and communicate by

@@ -25,7 +25,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.transport.Prober;
 import io.scrimplb.proxy.tunnel.TestTunnel;
-import io.scrimplb.proxy.tunnel.TunnelAgent;
+import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,10 +61,10 @@ final class TunnelTest {
         tunnel.bind();
     }
 
-    private TunnelAgent backend() {
-        TunnelAgent agent = tunnel.startBackend();
+    private TunnelSpoke backend() {
+        TunnelSpoke spoke = tunnel.startBackend();
         tunnel.awaitOpen();
-        return agent;
+        return spoke;
     }
 
     private InetSocketAddress application(HttpEndpoint.Handler handler) {
@@ -269,7 +269,7 @@ final class TunnelTest {
 
     @Test
     void aBackendThatDrainsFinishesItsRequestsAndLeavesNewOnesToItsNextRun() throws Exception {
-        TunnelAgent first = backend();
+        TunnelSpoke first = backend();
         CountDownLatch asked = new CountDownLatch(1);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         proxy.swap(SpecBuilder.webTo(application(exchange -> {

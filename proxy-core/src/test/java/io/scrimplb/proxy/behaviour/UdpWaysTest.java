@@ -21,7 +21,7 @@ import io.scrimplb.proxy.transport.port.DatagramState;
 import io.scrimplb.proxy.transport.port.ListenAddress;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
-import io.scrimplb.proxy.tunnel.TunnelAgent;
+import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
@@ -144,7 +144,7 @@ class UdpWaysTest {
         if (tunnelled) {
             TestTunnel tunnel = proxy.with(new TestTunnel(parent.tunnels()));
             tunnel.bind();
-            proxy.with(new TunnelAgent(channel -> {}, child::fromParent)).follow(Set.of(tunnel.port()));
+            proxy.with(new TunnelSpoke(channel -> {}, child::fromParent)).follow(Set.of(tunnel.port()));
             tunnel.awaitOpen();
         } else {
             child.admitParents(NetworkSet.ALL);

@@ -101,7 +101,7 @@ final class RestingConnectionTest {
     void aBackendNoticesWithinSixSecondsThatItsFirstConnectionHasBroken() {
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
             channel.freezeTime();
-            var first = new AgentConnection(channel, 0, loops, () -> null, to -> null, stream -> true, () -> {});
+            var first = new SpokeConnection(channel, 0, loops, () -> null, to -> null, stream -> true, () -> {});
             channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
             send(Http2FrameTypes.SETTINGS, 0, "");
             writesIn(10, true);

@@ -24,7 +24,7 @@ public final class TestTunnel implements AutoCloseable {
     private final ServerSocketChannel port;
     private final Map<Integer, List<InetSocketAddress>> announced = new ConcurrentHashMap<>();
     private final List<NioSocketChannel> accepted = new CopyOnWriteArrayList<>();
-    private final List<TunnelAgent> agents = new CopyOnWriteArrayList<>();
+    private final List<TunnelSpoke> spokes = new CopyOnWriteArrayList<>();
     private volatile TunnelHub hub;
 
     /** Has no backend yet, and no address for one. */
@@ -77,19 +77,19 @@ public final class TestTunnel implements AutoCloseable {
         bind();
     }
 
-    public TunnelAgent startBackend() {
+    public TunnelSpoke startBackend() {
         return startBackend(Long.MAX_VALUE, port());
     }
 
     /** @param to the port, or something in front of it */
-    public TunnelAgent startBackend(long maxStreams, InetSocketAddress to) {
-        TunnelAgent agent = new TunnelAgent(
+    public TunnelSpoke startBackend(long maxStreams, InetSocketAddress to) {
+        TunnelSpoke spoke = new TunnelSpoke(
                 channel -> {},
                 asked -> new Destination.Sockets(announced.getOrDefault(asked.port(), List.of())),
                 maxStreams);
-        agents.add(agent);
-        agent.follow(Set.of(to));
-        return agent;
+        spokes.add(spoke);
+        spoke.follow(Set.of(to));
+        return spoke;
     }
 
     public void awaitOpen() {
@@ -127,7 +127,7 @@ public final class TestTunnel implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        agents.forEach(TunnelAgent::close);
+        spokes.forEach(TunnelSpoke::close);
         port.close();
     }
 }

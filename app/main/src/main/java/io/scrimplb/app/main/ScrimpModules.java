@@ -2,9 +2,9 @@ package io.scrimplb.app.main;
 
 import io.scrimplb.app.access.AccessModule;
 import io.scrimplb.app.acme.AcmeModule;
-import io.scrimplb.app.agent.AgentModule;
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.hosting.HostingModule;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.files.FilesModule;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.monitoring.MonitoringModule;
@@ -17,7 +17,7 @@ import java.util.List;
 public final class ScrimpModules {
     /** All modules. The order determines how they are initialized and how their configuration keys are listed. */
     public static final List<FeatureModule> ALL = List.of(
-            new AgentModule(),
+            new HostingModule(),
             new AcmeModule(),
             new AccessModule(),
             new FilesModule(),

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.core.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.testing.Part;
 import java.net.URLEncoder;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.core.admin.AdminSocket;
+import io.scrimplb.app.platform.admin.AdminSocket;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

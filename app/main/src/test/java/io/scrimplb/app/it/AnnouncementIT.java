@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Servers that announce an application with curl to one of two load balancers, as the page about it says. */
 @Tag(Part.NETWORK)
 class AnnouncementIT {
-    private static final Path PAGE = Path.of("docs/how-to/announce-without-agent.md");
+    private static final Path PAGE = Path.of("docs/how-to/announce-with-curl.md");
     private static final int REQUESTS = 20;
 
     @RegisterExtension

@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.URI;

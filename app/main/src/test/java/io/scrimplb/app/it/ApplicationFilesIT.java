@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever may write an application's file may deploy an application, and see nothing else that the agent can read. */
+/** Whoever may write an application's file may deploy an application, and see nothing else that the backend can read. */
 @Tag(Part.SCENARIOS)
 class ApplicationFilesIT {
-    private static final String SECRET = "s3cret-of-the-agent";
+    private static final String SECRET = "s3cret-of-the-backend";
 
     @RegisterExtension
     final Rig rig = new Rig();

@@ -1,7 +1,7 @@
 package io.scrimplb.app.it;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;

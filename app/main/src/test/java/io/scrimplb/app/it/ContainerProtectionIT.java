@@ -4,8 +4,8 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;

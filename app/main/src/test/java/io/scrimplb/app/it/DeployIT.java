@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;

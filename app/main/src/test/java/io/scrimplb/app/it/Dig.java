@@ -2,7 +2,7 @@ package io.scrimplb.app.it;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 
-import io.scrimplb.app.core.process.program.Program;
+import io.scrimplb.app.platform.process.program.Program;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;

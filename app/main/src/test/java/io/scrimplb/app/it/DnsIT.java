@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.fleet.DnsFeature;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;

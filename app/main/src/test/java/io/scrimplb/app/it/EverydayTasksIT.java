@@ -3,8 +3,8 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;

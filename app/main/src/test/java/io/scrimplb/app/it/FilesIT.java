@@ -21,7 +21,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;

@@ -4,7 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.order.Pebble;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.monitoring.console.Browser;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;

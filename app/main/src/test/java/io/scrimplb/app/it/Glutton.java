@@ -1,6 +1,6 @@
 package io.scrimplb.app.it;
 
-import io.scrimplb.app.core.feature.RunningRole;
+import io.scrimplb.app.platform.feature.RunningRole;
 import io.scrimplb.app.main.runtime.SignalLoop;
 import java.util.Map;
 import java.util.concurrent.Executor;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.it;
 
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.trust.CertificateWriter;
 import io.scrimplb.testing.Hellos;
 import java.io.IOException;

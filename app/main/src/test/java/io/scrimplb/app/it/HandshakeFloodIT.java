@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.EnrollmentClient;
 import io.scrimplb.membership.trust.Invitation;

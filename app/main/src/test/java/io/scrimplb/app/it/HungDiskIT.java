@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.routing.local.RawHttp;
 import io.scrimplb.app.routing.local.TestSite;
 import io.scrimplb.testing.Part;

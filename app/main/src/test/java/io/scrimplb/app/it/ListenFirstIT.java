@@ -1,10 +1,10 @@
 package io.scrimplb.app.it;
 
-import static io.scrimplb.app.agent.containers.ScriptedEngine.container;
+import static io.scrimplb.app.hosting.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.ConnectException;

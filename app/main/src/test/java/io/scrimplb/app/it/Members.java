@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.io.Json;
 import io.scrimplb.testing.RefusingAddress;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.it;
 
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.util.OptionalLong;

@@ -2,7 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;

@@ -3,8 +3,8 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.admin.Operator;
-import io.scrimplb.app.core.peers.PauseDetector;
+import io.scrimplb.app.platform.admin.Operator;
+import io.scrimplb.app.platform.peers.PauseDetector;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;

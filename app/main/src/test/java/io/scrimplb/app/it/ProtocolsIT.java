@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsExchange;
 import com.sun.net.httpserver.HttpsServer;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Prerequisite;
 import java.io.BufferedInputStream;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.URI;

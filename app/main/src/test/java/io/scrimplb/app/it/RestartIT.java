@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
 import io.scrimplb.membership.Role;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
+/** The only backend and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
 @Tag(Part.TIMING)
 class RestartIT {
     private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);
@@ -53,14 +53,14 @@ class RestartIT {
     }
 
     @Test
-    void aRestartOfTheOnlyAgentFailsNoRequest() throws Exception {
+    void aRestartOfTheOnlyBackendFailsNoRequest() throws Exception {
         Site.Balancer balancer = site.balancer();
-        Scrimp agent = site.backend("web", application.port(), "web.test", port);
+        Scrimp backend = site.backend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
         Load load = rig.closing(new Load(port, "web.test", REQUESTS_PER_SECOND));
 
-        agent.term();
-        assertThat(agent.awaitExit()).isZero();
+        backend.term();
+        assertThat(backend.awaitExit()).isZero();
         Waiting.until("it is out of sight", () -> backends(balancer).equals(List.of("away")));
         Scrimp next = site.backend("web", application.port(), "web.test", port);
         Waiting.until("the next one is there", () -> backends(balancer).equals(List.of("confirmed")));
@@ -71,12 +71,12 @@ class RestartIT {
         Waiting.until("the last one is there", () -> backends(balancer).equals(List.of("confirmed")));
         load.close();
 
-        Figures.tell("requests over a restart and a kill of the only agent", Long.toString(load.answered()));
+        Figures.tell("requests over a restart and a kill of the only backend", Long.toString(load.answered()));
         assertThat(load.failures()).isEmpty();
     }
 
     @Test
-    void anApplicationThatEndsBesideItsAgentIsAProblemUntilItIsBack() throws Exception {
+    void anApplicationThatEndsBesideItsBackendIsAProblemUntilItIsBack() throws Exception {
         Site.Balancer balancer = impatientBalancer();
         site.embeddedBackend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
@@ -101,14 +101,14 @@ class RestartIT {
     }
 
     @Test
-    void anApplicationThatEndsWithItsAgentIsOutSoon() throws Exception {
+    void anApplicationThatEndsWithItsBackendIsOutSoon() throws Exception {
         Site.Balancer balancer = impatientBalancer();
-        Scrimp agent = site.backend("web", application.port(), "web.test", port);
+        Scrimp backend = site.backend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
         Waiting.until(
                 "it is in the status", () -> !balancer.admin().endpoints("web").isEmpty());
 
-        agent.kill();
+        backend.kill();
         application.close();
         Waiting.until(
                 "it is out of the table",
@@ -125,7 +125,7 @@ class RestartIT {
         Path state = directory.resolve("state");
         Site.Balancer first =
                 site.balancer(config -> config.putObject("load-balancer-config").put("state-dir", state.toString()));
-        Scrimp agent = site.backend("web", application.port(), "web.test", port);
+        Scrimp backend = site.backend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
         FreshConnections load = rig.closing(
                 new FreshConnections("web.test", REQUESTS_PER_SECOND, () -> new HttpClientConnection(port)));
@@ -143,7 +143,7 @@ class RestartIT {
         second.process().kill();
         second.process().awaitExit();
         // Now only the disk can tell the routes.
-        agent.signal("STOP");
+        backend.signal("STOP");
         site.again(second);
         assertThat(firstAnswer().status()).isEqualTo(200);
         awaitAnswers(load);

@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.testing.Patience;

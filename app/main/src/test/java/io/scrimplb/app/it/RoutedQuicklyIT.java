@@ -70,30 +70,30 @@ class RoutedQuicklyIT {
         site.backend("flagged", flagged.port(), "flagged.test", port);
         Path config = site.backendFile(
                 file -> file.putObject("backend-config").put("application-config-dir", apps.toString()));
-        Scrimp agent = rig.scrimp("backend", "-c", config.toString()).start();
+        Scrimp backend = rig.scrimp("backend", "-c", config.toString()).start();
         Waiting.routed(port, "flagged.test", "flagged");
         Waiting.until(
                 "both backends are in the cluster",
                 () -> balancer.admin().status().path("members").size() == 3);
 
         Path file = apps.resolve("shop.scrimp.json");
-        CpuWait wait = CpuWait.fromNowOn(agent, balancer.process());
+        CpuWait wait = CpuWait.fromNowOn(backend, balancer.process());
         Site.replace(file, application("shop", first.port(), port));
         Duration added = Waiting.routed(port, "shop.test", "first");
         assertThat(wait.subtractedFrom(added)).as("added").isLessThanOrEqualTo(FILE_CHANGE);
 
-        wait = CpuWait.fromNowOn(agent, balancer.process());
+        wait = CpuWait.fromNowOn(backend, balancer.process());
 
         Site.replace(file, application("shop", second.port(), port));
         Duration changed = Waiting.routed(port, "shop.test", "second");
         assertThat(wait.subtractedFrom(changed)).as("changed").isLessThanOrEqualTo(FILE_CHANGE);
 
         Site.replace(apps.resolve("bad.scrimp.json"), "{\n  \"name\": \"bad\",\n  \"prot\": 1\n}\n");
-        String complaint = agent.awaitLog("bad.scrimp.json:3:");
+        String complaint = backend.awaitLog("bad.scrimp.json:3:");
         assertThat(complaint).contains("did you mean").contains("port");
         assertThat(HttpClientConnection.get(port, "shop.test", "/").body()).isEqualTo("second");
 
-        wait = CpuWait.fromNowOn(agent, balancer.process());
+        wait = CpuWait.fromNowOn(backend, balancer.process());
         Files.delete(file);
         Duration removed = Waiting.timed(
                 "shop is out of the table",

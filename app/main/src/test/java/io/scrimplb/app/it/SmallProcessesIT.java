@@ -80,7 +80,7 @@ class SmallProcessesIT {
                 .noneMatch(
                         name -> name.matches(
                                 ".*app.(acme.order|core.dnsprovider|fleet.(dns|vip|tree|postgresql|database|orchestrator.(scaling|actuator)))[.].*"))
-                .noneMatch(name -> name.matches(".*app.agent.(containers[.]|announce.Container).*"))
+                .noneMatch(name -> name.matches(".*app.hosting.(containers[.]|announce.Container).*"))
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.compress.") || name.contains(".zstd."))
                 .noneMatch(name -> name.matches(".*[.](quic|http3|h3)[.].*"))
                 .noneMatch(name -> name.contains(".auth.oidc.") || name.startsWith("org.jose4j."))

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Files;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.io.Json;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
@@ -668,7 +668,7 @@ class TraefikLabelsIT {
     /** Every text of several words in the classes that write hints must have been shown, and every kind of middleware tried. */
     private static void assertNoOtherHintExists(String shown) throws IOException {
         Path sources = Path.of(
-                "features/agent/src/main/java",
+                "features/hosting/src/main/java",
                 ScriptedEngine.class.getPackageName().split("\\."));
         for (String type : List.of("TraefikAdvice", "TraefikLabels", "TraefikConflicts", "Translation")) {
             String code = Files.readString(sources.resolve(type + ".java")).replaceAll("(?m)^ *(/?\\*|//).*", "");

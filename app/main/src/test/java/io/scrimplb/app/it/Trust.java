@@ -1,6 +1,6 @@
 package io.scrimplb.app.it;
 
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;

@@ -5,9 +5,9 @@ import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.GeneratedPage;
-import io.scrimplb.app.core.process.MainSources;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.GeneratedPage;
+import io.scrimplb.app.platform.process.MainSources;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.SettingProblem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -44,7 +44,7 @@ final class ProblemReferenceTest {
 
     ProblemReferenceTest() {
         codes.addAll(List.of(RegistryProblem.values()));
-        codes.addAll(List.of(CoreProblem.values()));
+        codes.addAll(List.of(PlatformProblem.values()));
         codes.addAll(List.of(SettingProblem.values()));
         ScrimpModules.ALL.forEach(module -> codes.addAll(module.problemCodes()));
     }

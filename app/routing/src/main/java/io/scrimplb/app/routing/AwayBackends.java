@@ -1,15 +1,15 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.peers.TableSnapshot;
-import io.scrimplb.app.core.peers.TableStorage;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.peers.TableSnapshot;
+import io.scrimplb.app.platform.peers.TableStorage;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.registry.SavedBackend;
 import io.scrimplb.membership.Member;

@@ -1,16 +1,16 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.MapStorage;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.planner.Guard;
 import io.scrimplb.app.routing.registry.Registry;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.TableSimulation;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;

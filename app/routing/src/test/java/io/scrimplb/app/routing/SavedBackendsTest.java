@@ -3,10 +3,10 @@ package io.scrimplb.app.routing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.ClusterMark;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.ClusterMark;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.SavedBackend;

@@ -2,8 +2,8 @@ package io.scrimplb.app.access;
 
 import io.scrimplb.app.access.abuse.Bans;
 import io.scrimplb.app.access.auth.PasswordChecks;
-import io.scrimplb.app.core.metrics.MetricSamples;
-import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.MetricSamples;
+import io.scrimplb.app.platform.metrics.Metrics;
 import java.util.stream.Stream;
 
 public final class AccessMetricSamples implements MetricSamples {

@@ -1,12 +1,12 @@
 package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.order.AcmeService;
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.roles.balancer.BalancerExtension;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;

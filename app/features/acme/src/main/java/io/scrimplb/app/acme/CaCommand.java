@@ -2,12 +2,12 @@ package io.scrimplb.app.acme;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.acme.local.LocalCa;
-import io.scrimplb.app.core.certificates.Pem;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.platform.certificates.Pem;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.io.Json;
 import java.util.Base64;
 import java.util.function.BooleanSupplier;

@@ -2,10 +2,10 @@ package io.scrimplb.app.acme;
 
 import io.scrimplb.app.acme.order.AcmeService;
 import io.scrimplb.app.acme.order.RenewalReply;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import java.util.Optional;
 import java.util.function.Supplier;
 

@@ -2,13 +2,13 @@ package io.scrimplb.app.fleet;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.dnsprovider.TxtStore;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.dnsprovider.TxtStore;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;

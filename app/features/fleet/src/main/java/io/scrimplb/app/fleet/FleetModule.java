@@ -1,10 +1,10 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureGroup;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureGroup;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.cli.OrchestratorCommand;
 import io.scrimplb.app.fleet.cli.StoreCommand;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet;
 
-import io.scrimplb.app.core.metrics.MetricSamples;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.store.StoreStatus;
+import io.scrimplb.app.platform.metrics.MetricSamples;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.store.StoreStatus;
 import io.scrimplb.app.fleet.dns.DnsService;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
 import io.scrimplb.app.fleet.postgresql.PostgresStore;

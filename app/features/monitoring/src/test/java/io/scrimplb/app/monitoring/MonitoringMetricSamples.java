@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.metrics.MetricSamples;
-import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.metrics.MetricSamples;
+import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.monitoring.metrics.MachineCollector;

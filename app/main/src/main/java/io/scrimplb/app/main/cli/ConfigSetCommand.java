@@ -1,13 +1,13 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.config.load.SavedFlags;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.load.SavedFlags;
 import io.scrimplb.app.model.problem.Installation;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.membership.Role;

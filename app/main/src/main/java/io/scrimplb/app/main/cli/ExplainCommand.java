@@ -1,12 +1,12 @@
 package io.scrimplb.app.main.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.routing.api.ExplainReport;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.platform.cli.TextTable;
 import io.scrimplb.app.routing.api.ExplainReport;
 import io.scrimplb.app.routing.api.ExplainReport.Balancing;
 import io.scrimplb.app.routing.api.ExplainReport.Certificate;

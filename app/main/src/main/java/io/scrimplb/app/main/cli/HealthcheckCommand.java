@@ -1,11 +1,11 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.AdminClient;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessSearch;
+import io.scrimplb.app.platform.cli.AdminClient;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.ProcessSearch;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.UntrustedText;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.api.AdjustableLogging;
-import io.scrimplb.app.core.cli.RoleRunner;
+import io.scrimplb.app.platform.api.AdjustableLogging;
+import io.scrimplb.app.platform.cli.RoleRunner;
 import java.io.Console;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;

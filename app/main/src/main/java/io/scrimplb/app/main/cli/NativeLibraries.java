@@ -1,6 +1,6 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.platform.cli.RoleRunner;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import java.util.Optional;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.RoleRunner;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.roles.balancer.FeatureModule;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.main.cli;
 
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.app.main.runtime.ProgramClasses;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.model.schema.ConfigException;
@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * Exercises the common code paths once and exits, so that the loaded classes can be saved in the {@link
- * io.scrimplb.app.core.process.jvm.ClassDataArchive}. Listens only on ephemeral loopback ports and does not read this
+ * io.scrimplb.app.platform.process.jvm.ClassDataArchive}. Listens only on ephemeral loopback ports and does not read this
  * machine's configuration.
  */
 public final class TrainingRun {

@@ -2,7 +2,7 @@ package io.scrimplb.app.main.demo;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.main.demo;
 
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.BoundedHttpClient;
 import java.io.IOException;
 import java.net.URI;

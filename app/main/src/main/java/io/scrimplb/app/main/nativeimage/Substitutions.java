@@ -3,7 +3,7 @@ package io.scrimplb.app.main.nativeimage;
 import com.oracle.svm.core.annotate.Alias;
 import com.oracle.svm.core.annotate.Substitute;
 import com.oracle.svm.core.annotate.TargetClass;
-import io.scrimplb.app.core.process.jvm.MemorySaver;
+import io.scrimplb.app.platform.process.jvm.MemorySaver;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Credentials;

@@ -1,20 +1,20 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Version;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.handover.DatagramHandover;
-import io.scrimplb.app.core.process.handover.HandoverException;
-import io.scrimplb.app.core.process.handover.HandoverServer;
-import io.scrimplb.app.core.process.handover.HandoverState;
-import io.scrimplb.app.core.process.handover.ReplaceableProcess;
-import io.scrimplb.app.core.process.handover.RunningProcess;
-import io.scrimplb.app.core.process.handover.ServiceManager;
-import io.scrimplb.app.core.process.handover.SuccessorProcess;
-import io.scrimplb.app.core.process.jvm.CompilerPriority;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Version;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.handover.DatagramHandover;
+import io.scrimplb.app.platform.process.handover.HandoverException;
+import io.scrimplb.app.platform.process.handover.HandoverServer;
+import io.scrimplb.app.platform.process.handover.HandoverState;
+import io.scrimplb.app.platform.process.handover.ReplaceableProcess;
+import io.scrimplb.app.platform.process.handover.RunningProcess;
+import io.scrimplb.app.platform.process.handover.ServiceManager;
+import io.scrimplb.app.platform.process.handover.SuccessorProcess;
+import io.scrimplb.app.platform.process.jvm.CompilerPriority;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.main.balancer.LoadBalancer;
 import io.scrimplb.app.main.warmup.WarmUp;
 import io.scrimplb.app.roles.balancer.ListenDefaults;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a load balancer as a standalone process. Implements both sides of a handover from an old process to a new one;
- * see {@link io.scrimplb.app.core.process.handover}.
+ * see {@link io.scrimplb.app.platform.process.handover}.
  */
 public final class LoadBalancerProcess implements ReplaceableProcess {
     /**

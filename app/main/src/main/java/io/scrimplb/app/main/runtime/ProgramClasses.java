@@ -1,7 +1,7 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.core.feature.RunningRole;
-import io.scrimplb.app.core.process.jvm.ClassDataArchive;
+import io.scrimplb.app.platform.feature.RunningRole;
+import io.scrimplb.app.platform.process.jvm.ClassDataArchive;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.roles.balancer.FeatureModule;
@@ -43,13 +43,13 @@ public final class ProgramClasses {
             "io.scrimplb.proxy.health",
             "io.scrimplb.proxy.spec",
             "io.scrimplb.proxy.telemetry",
-            "io.scrimplb.app.core.certificates",
+            "io.scrimplb.app.platform.certificates",
             "io.scrimplb.app.monitoring.report",
             "io.scrimplb.app.monitoring.metrics",
             "io.scrimplb.app.routing",
             "io.scrimplb.app.routing.balancer",
             "io.scrimplb.app.routing.registry",
-            "io.scrimplb.app.core.store");
+            "io.scrimplb.app.platform.store");
 
     /**
      * If one of these packages is loaded, the backend handles client traffic itself, for example through a tunnel. Only
@@ -86,7 +86,7 @@ public final class ProgramClasses {
     private static List<String> unneeded(RunningRole role, ClassLoader loader) {
         // The CLI packages need no preloading. The command that started this process is already loaded, and no other
         // command will run in it.
-        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.core.cli"));
+        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.main.cli", "io.scrimplb.app.platform.cli"));
         for (FeatureModule module : ScrimpModules.ALL) {
             String top = module.getClass().getPackageName();
             packages.add(top + ".cli");

@@ -1,8 +1,8 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.core.feature.RunningRole;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.watchdog.Watchdog;
+import io.scrimplb.app.platform.feature.RunningRole;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.watchdog.Watchdog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

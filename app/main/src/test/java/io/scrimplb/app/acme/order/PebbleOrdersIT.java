@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.AcmeBalancers.LoadBalancer;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.Part;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.auth.oidc.TestProvider;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
 import io.scrimplb.app.main.balancer.InProcessBalancer.Response;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.testing.LocalHttp;

@@ -2,7 +2,7 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.platform.cli.AdminClient;
 import org.junit.jupiter.api.Test;
 
 /** Texts of the admin API, some of which applications and backends choose. */

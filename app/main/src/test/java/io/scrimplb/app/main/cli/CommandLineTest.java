@@ -3,11 +3,11 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.SeedSourceConfig;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.RoleRunner;
+import io.scrimplb.app.platform.config.SeedSourceConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.membership.Role;

@@ -3,7 +3,7 @@ package io.scrimplb.app.main.cli;
 import static io.scrimplb.app.main.BuiltModules.FLEET;
 import static io.scrimplb.app.main.BuiltModules.assumeModules;
 
-import io.scrimplb.app.core.process.GeneratedPage;
+import io.scrimplb.app.platform.process.GeneratedPage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;

@@ -2,13 +2,13 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminServer;
-import io.scrimplb.app.core.admin.AdminSettings;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.admin.TestAdminServer;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminServer;
+import io.scrimplb.app.platform.admin.AdminSettings;
+import io.scrimplb.app.platform.admin.AdminSources;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.PrintWriter;
 import java.io.StringWriter;

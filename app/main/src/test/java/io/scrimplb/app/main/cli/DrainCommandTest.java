@@ -3,11 +3,11 @@ package io.scrimplb.app.main.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.agent.api.DrainResources;
-import io.scrimplb.app.core.admin.AdminServer;
-import io.scrimplb.app.core.admin.AdminSettings;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.admin.TestAdminServer;
+import io.scrimplb.app.hosting.api.DrainResources;
+import io.scrimplb.app.platform.admin.AdminServer;
+import io.scrimplb.app.platform.admin.AdminSettings;
+import io.scrimplb.app.platform.admin.AdminSources;
+import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainControl;
 import io.scrimplb.app.routing.condition.DrainTracker;

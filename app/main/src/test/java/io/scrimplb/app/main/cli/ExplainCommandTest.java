@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.app.core.admin.AdminServer;
-import io.scrimplb.app.core.admin.AdminSettings;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.admin.TestAdminServer;
+import io.scrimplb.app.platform.admin.AdminServer;
+import io.scrimplb.app.platform.admin.AdminSettings;
+import io.scrimplb.app.platform.admin.AdminSources;
+import io.scrimplb.app.platform.admin.TestAdminServer;
 import io.scrimplb.app.routing.api.ExplainResource;
 import io.scrimplb.app.routing.api.StatusJson;
 import io.scrimplb.app.routing.status.Status;

@@ -2,7 +2,7 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.cli.AdminClient;
+import io.scrimplb.app.platform.cli.AdminClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;

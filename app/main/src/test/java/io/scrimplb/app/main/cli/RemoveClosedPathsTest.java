@@ -8,11 +8,11 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.agent.containers.ScriptedEngine;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.main.ScrimpModules;
 import io.scrimplb.app.main.backend.Backend;
 import io.scrimplb.app.main.balancer.LoadBalancer;

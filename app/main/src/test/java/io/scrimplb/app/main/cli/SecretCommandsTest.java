@@ -2,8 +2,8 @@ package io.scrimplb.app.main.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.cli.RoleRunner;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.platform.cli.RoleRunner;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.main.runtime;
 
-import io.scrimplb.app.core.process.GeneratedPage;
+import io.scrimplb.app.platform.process.GeneratedPage;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;

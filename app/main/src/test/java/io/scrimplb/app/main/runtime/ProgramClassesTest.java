@@ -3,7 +3,7 @@ package io.scrimplb.app.main.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.InputStream;
 import java.net.URL;
 import java.net.URLClassLoader;

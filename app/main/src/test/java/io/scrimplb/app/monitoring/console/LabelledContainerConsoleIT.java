@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.agent.containers.ScriptedEngine;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.roles.backend;
 
-import io.scrimplb.app.core.cluster.ClusterProblems;
-import io.scrimplb.app.core.cluster.RefusalReports;
-import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.platform.cluster.ClusterProblems;
+import io.scrimplb.app.platform.cluster.RefusalReports;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;

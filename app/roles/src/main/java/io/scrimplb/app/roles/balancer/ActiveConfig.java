@@ -2,21 +2,21 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateFileWatcher;
-import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.load.ConfigurationWatch;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.config.load.Reload;
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.ConfigurationRules;
-import io.scrimplb.app.core.store.DocumentKey;
+import io.scrimplb.app.platform.certificates.CertificateFileWatcher;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.load.ConfigurationWatch;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.load.Reload;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.DocumentKey;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.problem.Problem;
@@ -250,7 +250,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
         for (Problem problem : read.problems()) {
-            problems.add(CoreProblem.SHARED_CONFIGURATION_INVALID.of(arg("error", problem)));
+            problems.add(PlatformProblem.SHARED_CONFIGURATION_INVALID.of(arg("error", problem)));
         }
         SharedConfig before = documents.config();
         boolean hadProblems = !documents.problems().isEmpty();

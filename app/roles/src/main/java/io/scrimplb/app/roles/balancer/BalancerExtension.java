@@ -1,7 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.store.Configuration;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.store.Configuration;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.membership.Claims;

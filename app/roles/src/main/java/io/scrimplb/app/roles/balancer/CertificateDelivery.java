@@ -1,6 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.routing.control.ControlLoop;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.peers.PauseDetector;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.peers.PauseDetector;
+import io.scrimplb.app.platform.process.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.certificates.CertificateFile;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.certificates.CertificateFile;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;
 import io.scrimplb.app.routing.planner.RegistryPolicy;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.process.state.Restoration.MergedFiles;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.process.state.Restoration.MergedFiles;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.roles.backend.BackendCore;
 import java.util.List;

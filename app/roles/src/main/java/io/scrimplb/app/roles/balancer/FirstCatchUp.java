@@ -2,17 +2,17 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.cluster.ClusterIdentity;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Question;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.cluster.ClusterIdentity;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Question;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.control.ControlLoop;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.cluster.ClusterProblems;
+import io.scrimplb.app.platform.cluster.ClusterProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.ClusterProblem;

@@ -2,16 +2,16 @@ package io.scrimplb.app.roles.balancer;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.application.DocumentSchema;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.process.PortOwner;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.application.DocumentSchema;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.process.PortOwner;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.app.routing.planner.ListenerTlsPolicy;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.routing.EndpointProblems;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.app.platform.dnsprovider.TxtStore;
 
 /**
  * Gives access to the DNS servers built into this cluster's load balancers. This interface is implemented by a load

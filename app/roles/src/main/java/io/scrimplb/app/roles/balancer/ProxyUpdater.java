@@ -1,8 +1,8 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.certificates.MissingCertificates;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.process.jvm.MemoryPlan;
+import io.scrimplb.app.platform.certificates.MissingCertificates;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.jvm.MemoryPlan;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlOutput;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.membership.ClusterProblem;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MembershipEvents;

@@ -1,10 +1,10 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.lease.LeaseService;

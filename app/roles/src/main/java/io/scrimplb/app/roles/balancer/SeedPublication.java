@@ -1,12 +1,12 @@
 package io.scrimplb.app.roles.balancer;
 
-import io.scrimplb.app.core.cluster.AdvertisedAddress;
-import io.scrimplb.app.core.cluster.ClusterAddress;
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.metrics.AppMetrics;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.process.StartException;
+import io.scrimplb.app.platform.cluster.AdvertisedAddress;
+import io.scrimplb.app.platform.cluster.ClusterAddress;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.metrics.AppMetrics;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.StartException;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.PushSchedule;

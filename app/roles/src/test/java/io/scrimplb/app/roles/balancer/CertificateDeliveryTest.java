@@ -3,7 +3,7 @@ package io.scrimplb.app.roles.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.TestCluster;

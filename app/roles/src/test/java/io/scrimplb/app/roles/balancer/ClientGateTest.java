@@ -2,7 +2,7 @@ package io.scrimplb.app.roles.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.platform.process.ManualWorker;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;

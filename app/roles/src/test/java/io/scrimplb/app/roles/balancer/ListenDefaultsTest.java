@@ -2,15 +2,15 @@ package io.scrimplb.app.roles.balancer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
+import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.EndpointOverride;
 import io.scrimplb.app.model.application.Route;

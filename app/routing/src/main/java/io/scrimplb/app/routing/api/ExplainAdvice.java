@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.core.config.file.TimeLimitedReader;
+import io.scrimplb.app.platform.config.file.TimeLimitedReader;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;

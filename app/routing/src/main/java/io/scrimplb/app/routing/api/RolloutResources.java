@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.api;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.api.Decision;
-import io.scrimplb.app.core.api.ReplicatedReply;
-import io.scrimplb.app.core.peers.Replication;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.api.Decision;
+import io.scrimplb.app.platform.api.ReplicatedReply;
+import io.scrimplb.app.platform.peers.Replication;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.api;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.admin.AdminSources;
+import io.scrimplb.app.platform.admin.AdminSources;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.planner.ApplicationStatus;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.condition;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class ConditionReports {
-    private static final Logger LOG = LoggerFactory.getLogger(ConditionReports.class);
+    private static final Logger log = LoggerFactory.getLogger(ConditionReports.class);
 
     /** The file lists one drained application per line. This line stands for all applications. */
     private static final String ALL = "*";
@@ -79,7 +79,7 @@ public final class ConditionReports {
                 file.get().read(text -> text.lines().toList()).ifPresent(drained::addAll);
                 allDrained = drained.remove(ALL);
             } catch (IOException e) {
-                LOG.info("{} is ignored: {}", files.path(name), IoErrorText.text(e));
+                log.info("{} is ignored: {}", files.path(name), IoErrorText.text(e));
             }
         }
     }
@@ -205,7 +205,7 @@ public final class ConditionReports {
      */
     private void logDrain(Set<String> before) {
         if (!draining().equals(before)) {
-            LOG.info(draining().isEmpty() ? "all applications are in service" : "out of service: {}", names());
+            log.info(draining().isEmpty() ? "all applications are in service" : "out of service: {}", names());
         }
     }
 

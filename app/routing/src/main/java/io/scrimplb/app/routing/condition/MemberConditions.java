@@ -1,9 +1,9 @@
 package io.scrimplb.app.routing.condition;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.handover.Successor;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.handover.Successor;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ApplicationStatus;
 import io.scrimplb.membership.ApplicationUsage;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.handover.Successor;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.handover.Successor;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.WakeProgress;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.routing.planner.ListenPort;
 import io.scrimplb.app.routing.planner.RegistryPolicy;
@@ -65,7 +65,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
         }
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
+    private static final Logger log = LoggerFactory.getLogger(ControlLoop.class);
     /** The thread wakes up at least this often, to notice when the wall clock is set or the host's addresses change. */
     private static final long MAX_SLEEP_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -77,12 +77,12 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     private final Registry registry;
     private final ControlOutput output;
     private final Clock clock;
-    private final FailureLog failures = new FailureLog(LOG, "routing keeps its last configuration");
+    private final FailureLog failures = new FailureLog(log, "routing keeps its last configuration");
     private final Mailbox mailbox = new Mailbox();
     private final SwapThrottle pacer;
 
-    private final ProblemTracker problemTracker = new ProblemTracker(LOG);
-    private final RouteLog routeLog = new RouteLog(LOG);
+    private final ProblemTracker problemTracker = new ProblemTracker(log);
+    private final RouteLog routeLog = new RouteLog(log);
     private final Thread thread;
     private final AtomicBoolean started = new AtomicBoolean();
 
@@ -341,7 +341,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
                 turn(events);
             } catch (InterruptedException e) {
                 // No interrupt is expected, because close() signals this thread through the mailbox.
-                LOG.debug("interrupted", e);
+                log.debug("interrupted", e);
             } catch (RuntimeException | Error e) {
                 behind = true;
                 failures.add(e);
@@ -415,8 +415,8 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             if (event instanceof Mailbox.AnnouncementEvent announcement) {
                 boolean changed =
                         registry.applyAnnouncement(announcement.member, announcement.latest, announcement.facts);
-                if (changed && LOG.isDebugEnabled()) {
-                    LOG.debug(
+                if (changed && log.isDebugEnabled()) {
+                    log.debug(
                             "{} offers {} applications",
                             announcement.member.id(),
                             announcement.latest.applications().size());
@@ -437,7 +437,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
             }
             return false;
         } catch (RuntimeException | Error e) {
-            LOG.error(
+            log.error(
                     "an unexpected error occurred while handling a cluster event, so the event was"
                             + " skipped; please report this bug",
                     e);
@@ -446,7 +446,7 @@ public final class ControlLoop implements AnnouncementEvents, RegistryAccess, Au
     }
 
     private void report(MemberChange change) {
-        LOG.info(
+        log.info(
                 "{} {}: {}",
                 change.role() == Role.BACKEND ? "backend" : "load balancer",
                 change.handle(),

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.control;
 
-import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.platform.process.Difference;
+import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.planner.ApplicationStatus;

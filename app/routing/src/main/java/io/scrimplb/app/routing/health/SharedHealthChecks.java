@@ -1,11 +1,11 @@
 package io.scrimplb.app.routing.health;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.membership.Member;
 import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.check.HealthChecks;

@@ -17,7 +17,7 @@ record Lease(LeasedEndpoint endpoint, long stampMillis, Terms terms) implements 
     /**
      * @param by the name of the caller that last announced the endpoint
      * @param grantor the cluster address of the load balancer that received the announcement
-     * @param cluster that load balancer's {@link io.scrimplb.app.core.process.state.ClusterMark#text}
+     * @param cluster that load balancer's {@link io.scrimplb.app.platform.process.state.ClusterMark#text}
      */
     record Terms(Duration length, String by, InetAddress grantor, String cluster) {}
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.local;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;

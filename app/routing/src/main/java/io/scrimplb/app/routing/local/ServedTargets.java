@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.local;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.LocalTarget;
 import io.scrimplb.app.model.problem.Problem;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.PemException;
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.certificates.PemException;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.app.model.application.ApplicationVersion;

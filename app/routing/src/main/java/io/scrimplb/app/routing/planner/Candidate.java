@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.Route;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.certificates.CertificateChains;
-import io.scrimplb.app.core.certificates.PemException;
+import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.PemException;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;
 import io.scrimplb.proxy.spec.ConnectionSpec;

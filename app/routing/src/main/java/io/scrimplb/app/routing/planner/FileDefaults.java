@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.process.ContainerBridges;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.process.ContainerBridges;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Installation;

@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.PlainHttp;
 import io.scrimplb.app.model.application.Route;

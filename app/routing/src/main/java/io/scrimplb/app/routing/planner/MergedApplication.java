@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Branch;
 import io.scrimplb.app.model.application.VersionRange;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.certificates.TlsMaterial;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
 import java.net.InetSocketAddress;
 import java.util.Set;
 

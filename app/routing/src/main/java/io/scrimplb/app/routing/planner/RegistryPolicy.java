@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.planner;
 
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;

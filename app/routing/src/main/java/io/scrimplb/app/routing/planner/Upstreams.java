@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.planner;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.settings.ApplicationSettings;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationSettings;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationProtocol;

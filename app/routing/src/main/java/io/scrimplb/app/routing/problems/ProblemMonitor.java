@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.problems;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.process.PortWatch;
-import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.process.PortWatch;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.EndpointProblems;

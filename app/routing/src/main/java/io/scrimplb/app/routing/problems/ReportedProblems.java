@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.problems;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.feature.AnnouncementEvents;
-import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
@@ -97,7 +97,7 @@ public final class ReportedProblems implements AnnouncementEvents {
     private synchronized @Nullable ProblemCode find(String id) {
         if (codes.isEmpty()) {
             index(List.of(RoutingProblem.values()));
-            index(List.of(CoreProblem.values()));
+            index(List.of(PlatformProblem.values()));
         }
         while (!codes.containsKey(id) && !unread.isEmpty()) {
             index(unread.remove().problemCodes());

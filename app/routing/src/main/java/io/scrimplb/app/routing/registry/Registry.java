@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.Branch;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.process.Difference;
+import io.scrimplb.app.platform.process.Difference;
 import io.scrimplb.app.routing.planner.EndpointLabels;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.EndpointSpec;

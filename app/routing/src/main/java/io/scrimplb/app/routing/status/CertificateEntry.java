@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.status;
 
-import io.scrimplb.app.core.certificates.CertificateStatus;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
 import io.scrimplb.app.model.problem.Problem;
 import java.time.Instant;
 import java.util.List;

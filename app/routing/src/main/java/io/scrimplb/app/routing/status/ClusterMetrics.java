@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.status;
 
-import io.scrimplb.app.core.metrics.AppMetrics;
-import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.AppMetrics;
+import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;

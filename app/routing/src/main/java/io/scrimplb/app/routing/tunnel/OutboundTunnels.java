@@ -2,8 +2,8 @@ package io.scrimplb.app.routing.tunnel;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.admin.AdminServer;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.admin.AdminServer;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
 import io.scrimplb.membership.AddressText;
@@ -14,7 +14,7 @@ import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.h1.ResponderListener;
 import io.scrimplb.proxy.tunnel.Destination;
-import io.scrimplb.proxy.tunnel.TunnelAgent;
+import io.scrimplb.proxy.tunnel.TunnelSpoke;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -47,7 +47,7 @@ public final class OutboundTunnels implements AutoCloseable {
 
     private final TunnelPort port;
     private final Worker worker = Worker.named("own-tunnels");
-    private final TunnelAgent agent;
+    private final TunnelSpoke spoke;
 
     /**
      * Handles HTTP requests for applications that serve static files from a directory. Created on the tunnel thread
@@ -70,16 +70,16 @@ public final class OutboundTunnels implements AutoCloseable {
             Function<TunnelTarget, Destination> destinations,
             Supplier<Optional<InetSocketAddress>> admin) {
         this.port = port;
-        this.agent = new TunnelAgent(port::secure, destinations);
-        agent.refuseEndpoints(AdminServer.endpointsAt(admin));
+        this.spoke = new TunnelSpoke(port::secure, destinations);
+        spoke.refuseEndpoints(AdminServer.endpointsAt(admin));
     }
 
     /** Creates the tunnels of a backend, which lead to its applications. */
     public OutboundTunnels(TunnelPort port, ApplicationAddresses applications) {
         this.port = port;
-        this.agent = new TunnelAgent(port::secure, asked -> destination(asked, applications));
-        agent.refuseEndpoints(AdminServer.endpointsAt(applications::admin));
-        agent.loops().dialer().addLocalEndpoints(applications);
+        this.spoke = new TunnelSpoke(port::secure, asked -> destination(asked, applications));
+        spoke.refuseEndpoints(AdminServer.endpointsAt(applications::admin));
+        spoke.loops().dialer().addLocalEndpoints(applications);
     }
 
     private Destination destination(TunnelTarget asked, ApplicationAddresses applications) {
@@ -91,9 +91,9 @@ public final class OutboundTunnels implements AutoCloseable {
             return new Destination.Sockets(addresses);
         }
         if (directories == null) {
-            directories = new ResponderListener(agent.loops());
+            directories = new ResponderListener(spoke.loops());
         }
-        return new Destination.Listener(agent.loops().loops().get(0), directories.handlerFor(responder));
+        return new Destination.Listener(spoke.loops().loops().get(0), directories.handlerFor(responder));
     }
 
     public synchronized void viewChanged(ClusterView view) {
@@ -123,22 +123,22 @@ public final class OutboundTunnels implements AutoCloseable {
         absent.values().removeIf(since -> since.isBefore(oldest));
         Set<InetSocketAddress> wanted = new HashSet<>(present.values());
         wanted.addAll(absent.keySet());
-        agent.follow(wanted);
+        spoke.follow(wanted);
     }
 
     /** Returns whether requests arrive through the tunnels and would be aborted if this process exited. */
     public boolean isInUse() {
-        return agent.isInUse();
+        return spoke.isInUse();
     }
 
     /** Returns the number of load balancers with an open tunnel. */
     public int count() {
-        return agent.count();
+        return spoke.count();
     }
 
     /** Returns the thread that forwards tunnel traffic, for monitoring by the watchdog. */
     public Executor thread() {
-        return agent.thread();
+        return spoke.thread();
     }
 
     /**
@@ -153,7 +153,7 @@ public final class OutboundTunnels implements AutoCloseable {
         List<Problem> problems = new ArrayList<>();
         Instant late = now.minus(TunnelledBackends.MISSING_AFTER);
         for (InetSocketAddress address : present.values()) {
-            agent.outage(address)
+            spoke.outage(address)
                     .filter(outage -> outage.since().isBefore(late))
                     .ifPresent(outage -> problems.add(RoutingProblem.TUNNEL_TO_BALANCER_DOWN
                             .about(AddressText.of(address), arg("error", outage.reason()))
@@ -169,12 +169,12 @@ public final class OutboundTunnels implements AutoCloseable {
 
     /** Waits for the remaining requests to finish, for up to {@code limit} or three seconds, whichever is longer. */
     public boolean drain(Duration limit) {
-        return agent.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
+        return spoke.drain(limit.compareTo(LAST_REQUESTS) > 0 ? limit : LAST_REQUESTS);
     }
 
     @Override
     public void close() {
         worker.close();
-        agent.close();
+        spoke.close();
     }
 }

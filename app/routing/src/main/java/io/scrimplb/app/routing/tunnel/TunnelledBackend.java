@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
-import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;

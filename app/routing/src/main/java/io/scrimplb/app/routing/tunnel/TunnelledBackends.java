@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.tunnel;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.feature.AnnouncementEvents;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.scrimplb.app.core.admin.Operator;
+import io.scrimplb.app.platform.admin.Operator;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -72,7 +72,7 @@ public final class DescribedApi {
     /** Sends the request of the examples, and says how the answer differs from the description; empty if it fits. */
     public String difference(Operation operation) throws IOException, InterruptedException {
         if (operation.description().path("summary").asText().isEmpty()) {
-            return "is not described in src/main/resources/io/scrimplb/app/core/admin/openapi of its module";
+            return "is not described in src/main/resources/io/scrimplb/app/platform/admin/openapi of its module";
         }
         List<JsonNode> parameters = new ArrayList<>();
         operation.description().path("parameters").forEach(parameter -> parameters.add(resolved(parameter)));

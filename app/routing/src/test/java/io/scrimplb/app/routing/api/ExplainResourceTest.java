@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Caller;
-import io.scrimplb.app.core.admin.Reply;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Caller;
+import io.scrimplb.app.platform.admin.Reply;
 import io.scrimplb.membership.Claims;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,8 +3,8 @@ package io.scrimplb.app.routing.health;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Peers;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Peers;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

@@ -2,10 +2,10 @@ package io.scrimplb.app.routing.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.TableSimulation;
+import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.registry.LeasedEndpoint;
 import io.scrimplb.io.IpLiteral;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.NamedEndpoint;

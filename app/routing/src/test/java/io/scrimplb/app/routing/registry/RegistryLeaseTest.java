@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.application.AnnouncementRequest;
+import io.scrimplb.app.platform.config.application.AnnouncementRequest;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.LeaseStatus;
 import io.scrimplb.membership.Claims;

@@ -6,8 +6,8 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.TestSettings;
-import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;

@@ -6,12 +6,12 @@ import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
 import static io.scrimplb.app.routing.registry.TestCluster.tcp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.CertificateEntry;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.certificates.CertificateEntry;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.ApplicationOptions.BackendTls;

@@ -4,7 +4,7 @@ import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;

@@ -6,9 +6,9 @@ import static io.scrimplb.app.routing.registry.TestCluster.token;
 import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.application.AnnouncementCodec;
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.routing.planner.ApplicationStatus;

@@ -2,7 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;

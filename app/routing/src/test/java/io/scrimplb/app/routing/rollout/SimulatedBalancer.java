@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
-import io.scrimplb.app.core.config.TestSettings;
-import io.scrimplb.app.core.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.config.TestSettings;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
 import io.scrimplb.app.model.application.ApplicationVersion;
 import io.scrimplb.app.model.application.RolloutSettings;
 import io.scrimplb.app.model.application.VersionRange;

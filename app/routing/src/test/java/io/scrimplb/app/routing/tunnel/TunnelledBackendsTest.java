@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.NamedEndpoint;

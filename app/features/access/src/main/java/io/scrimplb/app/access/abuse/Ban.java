@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.platform.peers.Codec;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;

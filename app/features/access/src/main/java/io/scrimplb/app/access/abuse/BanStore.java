@@ -1,15 +1,15 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.MapStorage;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,15 +1,15 @@
 package io.scrimplb.app.access.abuse;
 
 import io.scrimplb.app.access.config.AutoBanConfig;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.balance.SplitMix;

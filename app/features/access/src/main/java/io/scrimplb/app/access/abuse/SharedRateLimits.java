@@ -1,11 +1,11 @@
 package io.scrimplb.app.access.abuse;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Topic;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.ClientRates.Usage;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.access.api;
 
 import io.scrimplb.app.access.config.ConsoleConfig;
-import io.scrimplb.app.core.admin.AdminResponder;
-import io.scrimplb.app.core.admin.AdminSources;
-import io.scrimplb.app.core.admin.ApiTokens;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.store.credentials.ConsoleSessions;
+import io.scrimplb.app.platform.admin.AdminResponder;
+import io.scrimplb.app.platform.admin.AdminSources;
+import io.scrimplb.app.platform.admin.ApiTokens;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;

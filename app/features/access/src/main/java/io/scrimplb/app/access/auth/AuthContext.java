@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.oidc.Logouts;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.trust.ClusterSecret;
 import java.net.InetAddress;
 import java.util.List;

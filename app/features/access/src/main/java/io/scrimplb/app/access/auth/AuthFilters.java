@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.oidc.Logouts;
-import io.scrimplb.app.core.config.settings.PasswordHashes;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.model.application.AuthGuardSpec;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.auth;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.config.settings.PasswordHashes;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.KebabCase;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.transport.address.ClientAddresses;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.access.auth;
 
-import io.scrimplb.app.core.config.settings.PasswordHashes;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
 import io.scrimplb.app.model.application.AuthSpec;
 import java.net.InetAddress;
 import java.util.List;

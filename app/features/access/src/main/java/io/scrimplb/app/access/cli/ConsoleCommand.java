@@ -2,12 +2,12 @@ package io.scrimplb.app.access.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.access.api.SessionResources;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.model.problem.Installation;
 import java.util.Map;
 import java.util.function.BooleanSupplier;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.settings.ProxyNetworks;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.settings.ProxyNetworks;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;

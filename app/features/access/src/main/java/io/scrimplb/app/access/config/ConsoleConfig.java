@@ -1,8 +1,8 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.store.credentials.ConsoleSessions;
-import io.scrimplb.app.core.store.credentials.ConsoleSessions.User;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.store.credentials.ConsoleSessions;
+import io.scrimplb.app.platform.store.credentials.ConsoleSessions.User;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.io.Sha256;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.settings.AuthSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.settings.AuthSchema;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.Key;

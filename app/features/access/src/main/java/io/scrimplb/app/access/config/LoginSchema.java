@@ -1,9 +1,9 @@
 package io.scrimplb.app.access.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.file.PemTypes;
-import io.scrimplb.app.core.config.settings.FilterSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
 import io.scrimplb.app.model.application.LoginConfig;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.schema.BadValueException;

@@ -3,11 +3,11 @@ package io.scrimplb.app.access.lists;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import io.scrimplb.app.access.catalogue.AccessProblem;
-import io.scrimplb.app.core.config.file.FileStamp;
-import io.scrimplb.app.core.config.file.TimeLimitedReader;
-import io.scrimplb.app.core.process.PolledFile;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.TimeLimitedReader;
+import io.scrimplb.app.platform.process.PolledFile;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.PathText;
 import io.scrimplb.app.model.problem.Problem;
@@ -69,7 +69,7 @@ public final class ExternalLists implements AutoCloseable {
     private static final Duration GRACE = Duration.ofSeconds(10);
 
     private static final String SAVED_SUFFIX = ".txt";
-    private static final Logger LOG = LoggerFactory.getLogger(ExternalLists.class);
+    private static final Logger log = LoggerFactory.getLogger(ExternalLists.class);
 
     /** Each kind of list has its own limits, so that a slow name server cannot delay the files. */
     private enum Kind {
@@ -267,7 +267,7 @@ public final class ExternalLists implements AutoCloseable {
             }
             previouslyUnused = unused;
         } catch (IOException e) {
-            LOG.debug("cannot delete unused lists in {}: {}", saved.path(), IoErrorText.text(e));
+            log.debug("cannot delete unused lists in {}: {}", saved.path(), IoErrorText.text(e));
         }
     }
 
@@ -504,7 +504,7 @@ public final class ExternalLists implements AutoCloseable {
                 release(this, bytes);
             }
             problem = null;
-            LOG.info("loaded the address list {} (networks: {})", this, read.size());
+            log.info("loaded the address list {} (networks: {})", this, read.size());
             save(read);
         }
 
@@ -534,7 +534,7 @@ public final class ExternalLists implements AutoCloseable {
                         publishIfAbsent(this, ListFile.read(copy, heapBytes));
                     }
                 } catch (IOException e) {
-                    LOG.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
+                    log.debug("the address list {} has no usable copy: {}", this, IoErrorText.text(e));
                 }
             }
         }
@@ -557,7 +557,7 @@ public final class ExternalLists implements AutoCloseable {
         }
 
         private void warn(String message) {
-            LOG.warn("address list {}: {}", this, message);
+            log.warn("address list {}: {}", this, message);
         }
 
         private void fail(String reason) {

@@ -1,7 +1,7 @@
 package io.scrimplb.app.access.lists;
 
-import io.scrimplb.app.core.config.file.ContainedFile;
-import io.scrimplb.app.core.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.ContainedFile;
+import io.scrimplb.app.platform.config.file.FileStamp;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.proxy.transport.address.NetworkSet;

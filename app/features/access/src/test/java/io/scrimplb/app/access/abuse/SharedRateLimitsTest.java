@@ -2,12 +2,12 @@ package io.scrimplb.app.access.abuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.SimulatedNetwork.Message;
-import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.SimulatedNetwork.Message;
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.SecretException;

@@ -3,9 +3,9 @@ package io.scrimplb.app.access.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.access.auth.Passwords.Verdict;
-import io.scrimplb.app.core.config.settings.PasswordHashes;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.platform.config.settings.PasswordHashes;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.io.IpLiteral;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.scrimplb.app.access.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Loading;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Loading;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;

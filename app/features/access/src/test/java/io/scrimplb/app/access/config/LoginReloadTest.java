@@ -2,10 +2,10 @@ package io.scrimplb.app.access.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Loading;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.config.load.Reload;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Loading;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.load.Reload;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.config;
 
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.dnsprovider.ChallengeDns;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.acme.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.ConfigWarnings;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.TlsSchema;
-import io.scrimplb.app.core.dnsprovider.ChallengeDns;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.ConfigWarnings;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.TlsSchema;
+import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.ConfigNode.Mapping;

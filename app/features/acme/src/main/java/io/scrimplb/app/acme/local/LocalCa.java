@@ -2,15 +2,15 @@ package io.scrimplb.app.acme.local;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.certificates.CertificateEntry;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.certificates.CertificateEntry;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.trust.P256;

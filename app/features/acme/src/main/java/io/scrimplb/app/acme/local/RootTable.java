@@ -1,12 +1,12 @@
 package io.scrimplb.app.acme.local;
 
 import io.scrimplb.app.acme.sealed.SealedTable;
-import io.scrimplb.app.core.peers.MapStorage;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.membership.Member;
 import java.util.Comparator;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.scrimplb.app.core.certificates.PrivateKeys;
+import io.scrimplb.app.platform.certificates.PrivateKeys;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.Sha256;
 import java.net.MalformedURLException;

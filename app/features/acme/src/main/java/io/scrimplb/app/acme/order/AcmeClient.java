@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.app.core.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.CertificateChains;
 import io.scrimplb.io.BoundedHttpClient;
 import io.scrimplb.io.IpLiteral;
 import java.io.ByteArrayInputStream;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.membership.Member;
 import java.net.InetAddress;
 import java.security.PublicKey;

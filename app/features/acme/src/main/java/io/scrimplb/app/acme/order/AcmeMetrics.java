@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 

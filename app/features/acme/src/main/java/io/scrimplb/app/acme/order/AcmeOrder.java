@@ -44,7 +44,7 @@ record AcmeOrder(
         PendingKeys keys,
         Optional<IssuedCertificate> predecessor,
         boolean urgent) {
-    private static final Logger LOG = LoggerFactory.getLogger(AcmeOrder.class);
+    private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
 
     /**
      * Timeout for each of the last two steps of an order: waiting until the CA is ready for the signing request, and
@@ -159,7 +159,7 @@ record AcmeOrder(
             // issued it despite the error, so resume the same order next time.
             throw OrderFailure.of(e, context.now()).resumable(keys.contains(host));
         } catch (AcmeException | AcmeLazyLoadingException | AcmeProtocolException | IOException e) {
-            LOG.debug("an order for {} stopped", host, e);
+            log.debug("an order for {} stopped", host, e);
             throw OrderFailure.of(e, context.now()).resumable(true);
         }
     }
@@ -176,7 +176,7 @@ record AcmeOrder(
     private Order order(Login login) throws AcmeException, IOException, OrderFailure, InterruptedException {
         Optional<Order> underWay = resume(login);
         if (underWay.isPresent()) {
-            LOG.info("resuming the order for {}", host);
+            log.info("resuming the order for {}", host);
             return underWay.get();
         }
         Optional<String> replaces = context.authority().suggestsRenewals()
@@ -191,7 +191,7 @@ record AcmeOrder(
             if (replaces.isEmpty() || !OrderFailure.worthANewOrder(e)) {
                 throw e;
             }
-            LOG.debug(
+            log.debug(
                     "the CA refused to treat the order for {} as a renewal ({}); ordering a new certificate"
                             + " instead",
                     host,
@@ -216,7 +216,7 @@ record AcmeOrder(
             boolean inTime = order.getExpires().map(context.now()::isBefore).orElse(true);
             return usable && sameHost && inTime ? Optional.of(order) : Optional.empty();
         } catch (AcmeServerException | AcmeProtocolException | MalformedURLException | IllegalArgumentException e) {
-            LOG.debug("the order for {} cannot be resumed: {}", host, e.getMessage());
+            log.debug("the order for {} cannot be resumed: {}", host, e.getMessage());
             return Optional.empty();
         }
     }

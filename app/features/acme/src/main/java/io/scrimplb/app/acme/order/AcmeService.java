@@ -2,16 +2,16 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ChallengeSpec;
@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AcmeService implements Feature {
 
-    private static final Logger LOG = LoggerFactory.getLogger(AcmeService.class);
+    private static final Logger log = LoggerFactory.getLogger(AcmeService.class);
 
     private static final Duration TICK = Duration.ofMillis(250);
 
@@ -101,7 +101,7 @@ public final class AcmeService implements Feature {
     /** Reads the certificates from disk, and publishes them. */
     @Override
     public void open(FeatureContext context) {
-        LOG.info(
+        log.info(
                 "using the ACME server {} for automatic certificates, which are stored in {}",
                 settings.directory(),
                 settings.state());
@@ -277,7 +277,7 @@ public final class AcmeService implements Feature {
                     .filter(address -> !address.isLoopbackAddress() && !address.isLinkLocalAddress())
                     .forEach(own::add);
         } catch (SocketException e) {
-            LOG.debug("the addresses of this machine cannot be read: {}", e.toString());
+            log.debug("the addresses of this machine cannot be read: {}", e.toString());
         }
         return own;
     }

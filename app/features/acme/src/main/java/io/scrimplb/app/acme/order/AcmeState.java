@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.io.Json;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * the event thread.
  */
 final class AcmeState {
-    private static final Logger LOG = LoggerFactory.getLogger(AcmeState.class);
+    private static final Logger log = LoggerFactory.getLogger(AcmeState.class);
 
     private static final String ACCOUNT = "account.json";
     private static final String LEDGER = "ledger.json";
@@ -51,7 +51,7 @@ final class AcmeState {
 
     /** Reads everything from disk. */
     void load() {
-        certificates.load().forEach(problem -> LOG.warn("{}", problem));
+        certificates.load().forEach(problem -> log.warn("{}", problem));
         readLedger();
         account = readAccount().filter(kept -> !ledger.isLost(kept)).orElse(null);
         // Report an unwritable directory right away.
@@ -66,9 +66,9 @@ final class AcmeState {
             }
 
         } catch (IllegalArgumentException e) {
-            LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), e.getMessage());
+            log.warn("ignoring {}: {}", directory.path().resolve(LEDGER), e.getMessage());
         } catch (IOException e) {
-            LOG.warn("ignoring {}: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
+            log.warn("ignoring {}: {}", directory.path().resolve(LEDGER), IoErrorText.text(e));
         }
     }
 
@@ -77,7 +77,7 @@ final class AcmeState {
             Optional<String> text = directory.read(ACCOUNT);
             return text.isPresent() ? Optional.of(AcmeAccount.read(text.get())) : Optional.empty();
         } catch (IOException | GeneralSecurityException e) {
-            LOG.warn("ignoring {}: {}", directory.path().resolve(ACCOUNT), IoErrorText.text(e));
+            log.warn("ignoring {}: {}", directory.path().resolve(ACCOUNT), IoErrorText.text(e));
             setAccountAside();
             return Optional.empty();
         }
@@ -89,9 +89,9 @@ final class AcmeState {
      */
     private void setAccountAside() {
         try {
-            LOG.warn("the file was renamed to {}", directory.setAside(ACCOUNT));
+            log.warn("the file was renamed to {}", directory.setAside(ACCOUNT));
         } catch (IOException e) {
-            LOG.warn("cannot rename the file: {}", IoErrorText.text(e));
+            log.warn("cannot rename the file: {}", IoErrorText.text(e));
         }
     }
 
@@ -192,7 +192,7 @@ final class AcmeState {
                 directory.delete(ACCOUNT);
                 unwritten.remove(ACCOUNT);
             } catch (IOException e) {
-                LOG.debug("cannot delete the account file: {}", IoErrorText.text(e));
+                log.debug("cannot delete the account file: {}", IoErrorText.text(e));
             }
         }
     }
@@ -234,7 +234,7 @@ final class AcmeState {
         } catch (IOException e) {
             String why = IoErrorText.text(e);
             if (!why.equals(unwritten.put(name, why))) {
-                LOG.error("{} cannot be written: {}", directory.path().resolve(name), why);
+                log.error("{} cannot be written: {}", directory.path().resolve(name), why);
             }
             return false;
         }
@@ -251,7 +251,7 @@ final class AcmeState {
             try {
                 directory.delete(PROBE);
             } catch (IOException e) {
-                LOG.debug("cannot delete an empty file: {}", IoErrorText.text(e));
+                log.debug("cannot delete an empty file: {}", IoErrorText.text(e));
             }
             return Optional.empty();
         }

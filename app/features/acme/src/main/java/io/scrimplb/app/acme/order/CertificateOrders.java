@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * balancer of the cluster, the <em>leader</em>, does this work. Confined to the event thread.
  */
 final class CertificateOrders {
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateOrders.class);
+    private static final Logger log = LoggerFactory.getLogger(CertificateOrders.class);
 
     /** Maximum number of concurrent orders. Each may take minutes, and the CA should not be flooded. */
     static final int AT_ONCE = 4;
@@ -80,7 +80,7 @@ final class CertificateOrders {
         if (leader != leads) {
             leads = leader;
             metrics.setLeading(leader);
-            LOG.info(leader ? "this load balancer orders certificates" : "another load balancer orders certificates");
+            log.info(leader ? "this load balancer orders certificates" : "another load balancer orders certificates");
         }
         if (!leader) {
             // Only the leader orders certificates. Stop any orders running here; the new leader will resume them.
@@ -194,7 +194,7 @@ final class CertificateOrders {
         } catch (InterruptedException e) {
             workers.events().execute(() -> ended(host, task, () -> {}));
         } catch (RuntimeException | Error e) {
-            LOG.error("an order for {} failed unexpectedly; please report this", host, e);
+            log.error("an order for {} failed unexpectedly; please report this", host, e);
             workers.events()
                     .execute(() -> ended(host, task, () -> failed(host, OrderFailure.local("unexpected error: " + e))));
         }
@@ -228,7 +228,7 @@ final class CertificateOrders {
         sharing.send(certificate);
         context.saveLedgerOf(certificate.host());
         metrics.orderEnded(AcmeMetrics.ISSUED);
-        LOG.info(
+        log.info(
                 "{} has a certificate from {}, valid until {}",
                 certificate.host(),
                 certificate.leaf().getIssuerX500Principal().getName(),
@@ -239,7 +239,7 @@ final class CertificateOrders {
         state.ledger().failed(host, failure, state.now(), random.nextDouble());
         context.saveLedgerOf(host);
         metrics.orderEnded(failure.kind() == OrderFailure.Kind.AUTHORITY ? AcmeMetrics.FAILED : AcmeMetrics.PUT_OFF);
-        LOG.warn(
+        log.warn(
                 "cannot {} the certificate for {}: {}; next attempt at {}",
                 state.certificates().certificate(host).isPresent() ? "renew" : "order",
                 host,
@@ -273,7 +273,7 @@ final class CertificateOrders {
         try {
             answer = context.authority().suggestion(account, certificate);
         } catch (AcmeException | IOException | RuntimeException e) {
-            LOG.debug("no renewal information for {}: {}", certificate.host(), e.toString());
+            log.debug("no renewal information for {}: {}", certificate.host(), e.toString());
         }
         Optional<AcmeClient.Suggestion> suggestion = answer;
         workers.events().execute(() -> {

@@ -2,11 +2,11 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateEntry;
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.platform.certificates.CertificateEntry;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.membership.Claims;
@@ -103,7 +103,7 @@ final class CertificatePublisher {
         for (String host : state.wanted().hosts()) {
             if (!shown.contains(host)) {
                 entries.add(CertificateEntry.missing(
-                        host, problem(host).orElse(CoreProblem.CERTIFICATE_BEING_ORDERED.about(host))));
+                        host, problem(host).orElse(PlatformProblem.CERTIFICATE_BEING_ORDERED.about(host))));
             }
         }
         state.wanted().refused().forEach((host, why) -> {

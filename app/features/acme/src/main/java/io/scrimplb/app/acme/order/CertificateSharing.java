@@ -1,14 +1,14 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.SealedBox;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PeerState;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Question;
-import io.scrimplb.app.core.peers.ReplicatedTable;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.certificates.SealedBox;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PeerState;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Question;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
@@ -92,7 +92,7 @@ final class CertificateSharing {
                     "acme-check", Codec.of(CheckRequest.class), Codec.of(PreflightCheck.Result.class))
             .withMaxInProgress(MAX_CHECKS);
 
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateSharing.class);
+    private static final Logger log = LoggerFactory.getLogger(CertificateSharing.class);
 
     private final AcmeState state;
     private final String authority;
@@ -181,7 +181,7 @@ final class CertificateSharing {
     private void register(String id, Hello hello) {
         if (!hello.authority().equals(authority)) {
             if (otherAuthority.add(id)) {
-                LOG.warn(
+                log.warn(
                         "load balancer {} gets its certificates from another CA, so no certificates are"
                                 + " shared with that load balancer",
                         id);
@@ -192,7 +192,7 @@ final class CertificateSharing {
             state.members().helloReceived(id, SealedBox.publicKey(hello.key()), hello.addresses());
             sendChallenges(id);
         } catch (GeneralSecurityException e) {
-            LOG.warn("load balancer {} sent a key that cannot be used: {}", id, e.getMessage());
+            log.warn("load balancer {} sent a key that cannot be used: {}", id, e.getMessage());
         }
     }
 

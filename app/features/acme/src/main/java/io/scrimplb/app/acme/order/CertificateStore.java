@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * key. A certificate that cannot be saved is still used, and the write is retried later. Not thread-safe.
  */
 final class CertificateStore {
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateStore.class);
+    private static final Logger log = LoggerFactory.getLogger(CertificateStore.class);
 
     private static final String ENDING = ".pem";
     private static final String WILDCARD = "*";
@@ -171,7 +171,7 @@ final class CertificateStore {
         try {
             directory.delete(file(certificate.host()));
         } catch (IOException e) {
-            LOG.debug("cannot delete the old certificate for {}: {}", certificate.host(), IoErrorText.text(e));
+            log.debug("cannot delete the old certificate for {}: {}", certificate.host(), IoErrorText.text(e));
         }
     }
 
@@ -182,7 +182,7 @@ final class CertificateStore {
         } catch (IOException e) {
             String why = IoErrorText.text(e);
             if (!why.equals(unsaved.put(certificate.host(), why))) {
-                LOG.error("the certificate of {} cannot be saved: {}", certificate.host(), why);
+                log.error("the certificate of {} cannot be saved: {}", certificate.host(), why);
             }
         }
     }

@@ -1,10 +1,10 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.SealedBox;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.peers.TableSnapshot;
-import io.scrimplb.app.core.peers.TableStorage;
+import io.scrimplb.app.platform.certificates.SealedBox;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.peers.TableSnapshot;
+import io.scrimplb.app.platform.peers.TableStorage;
 import io.scrimplb.io.Json;
 import io.scrimplb.membership.Member;
 import java.io.IOException;
@@ -61,7 +61,7 @@ record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
             .withInterval(Duration.ofMinutes(1))
             .withTimeout(AcmeMembers.SYNC_TIMEOUT);
 
-    private static final Logger LOG = LoggerFactory.getLogger(CertificateTable.class);
+    private static final Logger log = LoggerFactory.getLogger(CertificateTable.class);
     private static final Codec<OrderLedger.Part> LEDGER = new Codec<>(Json::text, OrderLedger.Part::fromJson);
     private static final String ACCOUNT_CONTEXT = "account";
 
@@ -149,9 +149,9 @@ record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
             };
         } catch (GeneralSecurityException e) {
             String subject = entry.kind() == Kind.ACCOUNT ? "the account" : "the certificate of " + entry.host();
-            LOG.warn("{} from load balancer {} is not used: {}", subject, sender.name(), e.getMessage());
+            log.warn("{} from load balancer {} is not used: {}", subject, sender.name(), e.getMessage());
         } catch (IOException | IllegalArgumentException e) {
-            LOG.warn("load balancer {} sent an invalid record of certificate orders, which is ignored", sender.name());
+            log.warn("load balancer {} sent an invalid record of certificate orders, which is ignored", sender.name());
         }
         return false;
     }
@@ -160,7 +160,7 @@ record CertificateTable(AcmeState state, SealedBox box, Runnable onChange)
         IssuedCertificate certificate = IssuedCertificate.read(entry.host(), box.open(entry.host(), entry.text()));
         boolean added = state.add(certificate);
         if (added) {
-            LOG.info(
+            log.info(
                     "received a certificate for {} from another load balancer; the certificate is valid until {}",
                     entry.host(),
                     certificate.notAfter());

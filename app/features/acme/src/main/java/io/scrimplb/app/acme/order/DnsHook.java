@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.process.program.Program;
+import io.scrimplb.app.platform.process.program.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>The program receives no secrets. VALUE is public, and all {@code SCRIMP_*} environment variables are removed.
  */
 final class DnsHook implements DnsSolver {
-    private static final Logger LOG = LoggerFactory.getLogger(DnsHook.class);
+    private static final Logger log = LoggerFactory.getLogger(DnsHook.class);
     /** Timeout for the hook, long enough for a record to reach all name servers of a zone. */
     static final Duration LONGEST = Duration.ofMinutes(5);
 
@@ -64,14 +64,14 @@ final class DnsHook implements DnsSolver {
         try {
             run("cleanup", name, value);
         } catch (IOException e) {
-            LOG.warn("{}", e.getMessage());
+            log.warn("{}", e.getMessage());
         }
     }
 
     private void run(String action, String name, String value) throws IOException, InterruptedException {
         try {
             String output = Program.run(List.of(program.toString(), action, name, value), longest);
-            LOG.debug("acme.dns-hook {} {} done: {}", action, name, OrderFailure.excerpt(output));
+            log.debug("acme.dns-hook {} {} done: {}", action, name, OrderFailure.excerpt(output));
         } catch (IOException e) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();

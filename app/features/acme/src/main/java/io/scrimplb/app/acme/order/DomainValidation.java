@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * serving the challenge. Blocks.
  */
 final class DomainValidation {
-    private static final Logger LOG = LoggerFactory.getLogger(DomainValidation.class);
+    private static final Logger log = LoggerFactory.getLogger(DomainValidation.class);
 
     /** How long to wait for validation. Some CAs validate from several locations in sequence. */
     static final Duration LONGEST = Duration.ofMinutes(2);
@@ -125,7 +125,7 @@ final class DomainValidation {
             throw OrderFailure.local(objection.get());
         }
         if (result.outcome() == PreflightCheck.Outcome.NOBODY) {
-            LOG.warn(
+            log.warn(
                     "http://{} cannot be reached from here ({}); ordering the certificate anyway, because a"
                             + " machine behind NAT often cannot reach its own public address",
                     host,
@@ -173,7 +173,7 @@ final class DomainValidation {
             if (!urgent) {
                 throw e;
             }
-            LOG.warn(
+            log.warn(
                     "{}; asking the CA anyway, because the certificate of {} is near its end",
                     OrderFailure.excerpt(String.valueOf(e.getMessage())),
                     host);
@@ -188,7 +188,7 @@ final class DomainValidation {
                 prepare(challenge.get()).cleanup();
             }
         } catch (IOException e) {
-            LOG.debug("cannot remove the DNS record left by an earlier attempt for {}: {}", host, e.getMessage());
+            log.debug("cannot remove the DNS record left by an earlier attempt for {}: {}", host, e.getMessage());
         }
     }
 

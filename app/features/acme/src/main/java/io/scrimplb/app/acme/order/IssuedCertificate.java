@@ -1,10 +1,10 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.CertificateChains;
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.Pem;
-import io.scrimplb.app.core.certificates.PemException;
-import io.scrimplb.app.core.certificates.PrivateKeys;
+import io.scrimplb.app.platform.certificates.CertificateChains;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.Pem;
+import io.scrimplb.app.platform.certificates.PemException;
+import io.scrimplb.app.platform.certificates.PrivateKeys;
 import io.scrimplb.io.Sha256;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.math.BigInteger;

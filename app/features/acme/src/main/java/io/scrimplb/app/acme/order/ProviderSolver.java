@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.dnsprovider.ChallengeDns;
-import io.scrimplb.app.core.dnsprovider.TxtRecord;
+import io.scrimplb.app.platform.dnsprovider.ChallengeDns;
+import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import java.io.IOException;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /** Creates the TXT records for DNS-01 challenges at the DNS provider configured in {@code acme.dns}. */
 record ProviderSolver(ChallengeDns dns) implements DnsSolver {
-    private static final Logger LOG = LoggerFactory.getLogger(ProviderSolver.class);
+    private static final Logger log = LoggerFactory.getLogger(ProviderSolver.class);
 
     @Override
     public Proof prepare(String name, String value, Predicate<String> permitted) throws IOException {
@@ -35,7 +35,7 @@ record ProviderSolver(ChallengeDns dns) implements DnsSolver {
                 } catch (IOException e) {
                     // Skip the warning if adding the record failed too, because that error has already been reported.
                     if (!refused) {
-                        LOG.warn(
+                        log.warn(
                                 "the TXT record {} cannot be removed; delete it manually at your DNS provider. The error was: {}",
                                 record.name(),
                                 OrderFailure.excerpt(String.valueOf(e.getMessage())));

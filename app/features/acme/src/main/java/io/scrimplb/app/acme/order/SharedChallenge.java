@@ -1,6 +1,6 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.certificates.SelfSignedCertificate;
+import io.scrimplb.app.platform.certificates.SelfSignedCertificate;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.net.Inet4Address;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.acme.wildcard;
 
 import io.scrimplb.app.acme.sealed.SealedTable;
-import io.scrimplb.app.core.dnsprovider.DnsProvider;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.dnsprovider.DnsProvider;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import java.util.Comparator;
 import java.util.Optional;
 

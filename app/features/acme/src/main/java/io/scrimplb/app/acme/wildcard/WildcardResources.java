@@ -1,14 +1,14 @@
 package io.scrimplb.app.acme.wildcard;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.RequestRefusedException;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.api.ReplicatedReply;
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.api.ReplicatedReply;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.schema.BadValueException;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.io.Json;

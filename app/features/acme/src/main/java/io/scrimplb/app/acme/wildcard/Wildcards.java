@@ -1,16 +1,16 @@
 package io.scrimplb.app.acme.wildcard;
 
 import io.scrimplb.app.acme.sealed.SealedTable;
-import io.scrimplb.app.core.dnsprovider.DnsProvider;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.MapStorage;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.platform.dnsprovider.DnsProvider;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.roles.balancer.BalancerCore;
 import java.nio.file.Files;
 import java.util.Comparator;

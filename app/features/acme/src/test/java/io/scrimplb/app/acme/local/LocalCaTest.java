@@ -2,12 +2,12 @@ package io.scrimplb.app.acme.local;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedFleet.Host;
-import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
+import io.scrimplb.app.platform.peers.TableSimulation;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.Part;
 import java.nio.file.Files;

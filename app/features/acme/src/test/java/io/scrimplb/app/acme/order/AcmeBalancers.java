@@ -1,13 +1,13 @@
 package io.scrimplb.app.acme.order;
 
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.certificates.TlsMaterial;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Rosters;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.TlsMaterial;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Rosters;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import java.io.Closeable;

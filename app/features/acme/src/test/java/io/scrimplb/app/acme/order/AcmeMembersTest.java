@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

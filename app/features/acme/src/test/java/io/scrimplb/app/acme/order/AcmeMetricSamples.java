@@ -1,7 +1,7 @@
 package io.scrimplb.app.acme.order;
 
-import io.scrimplb.app.core.metrics.MetricSamples;
-import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.MetricSamples;
+import io.scrimplb.app.platform.metrics.Metrics;
 
 public final class AcmeMetricSamples implements MetricSamples {
     @Override

@@ -3,11 +3,11 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Rosters;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;

@@ -3,7 +3,7 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.membership.trust.P256;
 import java.io.IOException;
 import java.net.URI;

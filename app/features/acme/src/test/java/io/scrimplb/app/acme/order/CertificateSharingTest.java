@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedFleet.Host;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.TableSimulation;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.TableSimulation;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.membership.trust.P256;
 import java.net.InetAddress;
 import java.net.URI;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeConfig;
 import io.scrimplb.app.acme.order.RenewalReply.Outcome;
-import io.scrimplb.app.core.certificates.CertificateRegistry;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Rosters;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Rosters;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.app.core.certificates.Pem;
+import io.scrimplb.app.platform.certificates.Pem;
 import io.scrimplb.membership.trust.P256;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;

@@ -2,7 +2,7 @@ package io.scrimplb.app.acme.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.CertificateRegistry;
+import io.scrimplb.app.platform.certificates.CertificateRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

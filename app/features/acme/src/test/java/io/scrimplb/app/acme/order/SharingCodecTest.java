@@ -3,8 +3,8 @@ package io.scrimplb.app.acme.order;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.certificates.SealedBox;
-import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.platform.certificates.SealedBox;
+import io.scrimplb.app.platform.peers.Codec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.HashSet;

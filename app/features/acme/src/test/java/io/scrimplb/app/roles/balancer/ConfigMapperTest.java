@@ -3,12 +3,12 @@ package io.scrimplb.app.roles.balancer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.acme.config.AcmeSchema;
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.routing.planner.ClaimPolicy;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.disk;
 
 import io.netty.buffer.ByteBuf;
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.io.IoErrorText;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.transport.socket.FileLimit;

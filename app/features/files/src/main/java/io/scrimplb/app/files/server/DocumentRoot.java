@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.file.ContainedFile;
+import io.scrimplb.app.platform.config.file.ContainedFile;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.files.server;
 
 import io.netty.buffer.ByteBuf;
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.proxy.exchange.LoopCall;
 import io.scrimplb.proxy.http.LocalReply;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.catalogue.FilesProblem;
 import io.scrimplb.app.files.catalogue.StatusPage;
 import io.scrimplb.app.files.php.PhpScript;

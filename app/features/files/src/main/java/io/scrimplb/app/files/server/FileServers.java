@@ -1,6 +1,6 @@
 package io.scrimplb.app.files.server;
 
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.files.php.PhpServer;
 import io.scrimplb.app.files.php.PhpWorkers;

@@ -2,7 +2,7 @@ package io.scrimplb.app.files.disk;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.disk.StubCall;
+import io.scrimplb.app.platform.process.disk.StubCall;
 import io.scrimplb.app.files.disk.TemporaryFiles.Purpose;
 import io.scrimplb.app.files.disk.TemporaryFiles.TemporaryFile;
 import io.scrimplb.proxy.exchange.LoopCall;

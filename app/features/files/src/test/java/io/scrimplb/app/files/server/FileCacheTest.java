@@ -3,7 +3,7 @@ package io.scrimplb.app.files.server;
 import static io.scrimplb.app.routing.local.RawHttp.ask;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.disk.DiskQueue;
+import io.scrimplb.app.platform.process.disk.DiskQueue;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import io.scrimplb.app.model.application.AllowedDirs;
 import io.scrimplb.app.model.application.LocalTarget;

@@ -2,7 +2,7 @@ package io.scrimplb.app.files.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.disk.StubCall;
+import io.scrimplb.app.platform.process.disk.StubCall;
 import io.scrimplb.app.files.disk.TemporaryFiles;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,12 +1,12 @@
 package io.scrimplb.app.fleet.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.ParentsConfig;
 import io.scrimplb.membership.Role;

@@ -1,14 +1,14 @@
 package io.scrimplb.app.fleet.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.StoreException;
-import io.scrimplb.app.core.store.embedded.EmbeddedFiles;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.app.platform.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;

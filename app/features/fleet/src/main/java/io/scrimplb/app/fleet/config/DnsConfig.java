@@ -1,8 +1,8 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.config.RoutingHints;
-import io.scrimplb.app.core.dnsprovider.DnsProvider;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.dnsprovider.DnsProvider;
 import io.scrimplb.membership.AddressRange;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

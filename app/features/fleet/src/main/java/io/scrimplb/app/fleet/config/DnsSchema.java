@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema.Provider;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema.Provider;
 import io.scrimplb.app.model.problem.QuotedText;
 import io.scrimplb.app.model.problem.ValueOrigin;
 import io.scrimplb.app.model.schema.BadValueException;

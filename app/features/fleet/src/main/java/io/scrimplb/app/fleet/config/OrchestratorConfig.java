@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.platform.config.RoutingHints;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.dnsprovider.DnsProviderSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.dnsprovider.DnsProviderSchema;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.ProviderType;

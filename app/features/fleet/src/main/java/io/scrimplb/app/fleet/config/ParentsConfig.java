@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.SeedSourceConfig;
+import io.scrimplb.app.platform.config.ClusterConfig;
+import io.scrimplb.app.platform.config.SeedSourceConfig;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.TunnelMode;

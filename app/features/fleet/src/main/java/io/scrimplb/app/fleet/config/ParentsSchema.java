@@ -1,13 +1,13 @@
 package io.scrimplb.app.fleet.config;
 
-import io.scrimplb.app.core.config.ClusterConfig;
-import io.scrimplb.app.core.config.ConfigChecks;
-import io.scrimplb.app.core.config.ConfigSection;
-import io.scrimplb.app.core.config.ConfigWarnings;
-import io.scrimplb.app.core.config.ProviderSchema;
-import io.scrimplb.app.core.config.ScrimpSchema;
-import io.scrimplb.app.core.config.SecretChecks;
-import io.scrimplb.app.core.config.SeedSourceConfig;
+import io.scrimplb.app.platform.config.ClusterConfig;
+import io.scrimplb.app.platform.config.ConfigChecks;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.ConfigWarnings;
+import io.scrimplb.app.platform.config.ProviderSchema;
+import io.scrimplb.app.platform.config.ScrimpSchema;
+import io.scrimplb.app.platform.config.SecretChecks;
+import io.scrimplb.app.platform.config.SeedSourceConfig;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.NetworkTypes;
 import io.scrimplb.app.model.schema.ProblemList;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.dns;
 
-import io.scrimplb.app.core.dnsprovider.TxtRecord;
-import io.scrimplb.app.core.dnsprovider.TxtStore;
+import io.scrimplb.app.platform.dnsprovider.TxtRecord;
+import io.scrimplb.app.platform.dnsprovider.TxtStore;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

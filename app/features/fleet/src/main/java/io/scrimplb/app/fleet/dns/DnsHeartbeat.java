@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.dns;
 
-import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.platform.peers.Codec;
 import io.scrimplb.io.Json.SkipInvalid;
 import java.net.InetAddress;
 import java.util.List;

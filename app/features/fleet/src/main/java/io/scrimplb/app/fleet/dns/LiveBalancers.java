@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.dns;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.membership.Member;

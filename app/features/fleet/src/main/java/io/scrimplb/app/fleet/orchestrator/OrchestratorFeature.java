@@ -1,21 +1,21 @@
 package io.scrimplb.app.fleet.orchestrator;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.feature.RunningRole;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.feature.RunningRole;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator;
-import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent;
+import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorDelegate;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorFigures;
 import io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorTopics;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads and starts the orchestration classes only when they are needed. The {@link Orchestrator} starts if it is
- * configured. The {@link OrchestratorAgent} starts on the first request from an orchestrator. Thread-safe.
+ * configured. The {@link OrchestratorDelegate} starts on the first request from an orchestrator. Thread-safe.
  */
 public final class OrchestratorFeature implements Feature {
     private static final Logger log = LoggerFactory.getLogger(OrchestratorFeature.class);
@@ -42,10 +42,10 @@ public final class OrchestratorFeature implements Feature {
     private final BooleanSupplier ready;
 
     private final Metrics metrics;
-    private final Worker worker = Worker.named("orchestrator-agent");
+    private final Worker worker = Worker.named("orchestrator-delegate");
     private boolean started;
     private String self = "";
-    private @Nullable OrchestratorAgent agent;
+    private @Nullable OrchestratorDelegate delegate;
     private volatile @Nullable Orchestrator orchestrator;
 
     /** @param ready whether this load balancer can serve clients */
@@ -90,16 +90,16 @@ public final class OrchestratorFeature implements Feature {
     }
 
     private synchronized void startAgent() {
-        if (started && agent == null) {
-            agent = new OrchestratorAgent(
+        if (started && delegate == null) {
+            delegate = new OrchestratorDelegate(
                     balancer, traffic, DnsConfig.of(config.loadBalancer()).handOut(), ready, RunningRole::terminate);
-            agent.start(worker);
+            delegate.start(worker);
         }
     }
 
     private void startOrchestrator(String id) throws IOException {
         self = id;
-        orchestrator = new Orchestrator(config, self, balancer, Objects.requireNonNull(agent));
+        orchestrator = new Orchestrator(config, self, balancer, Objects.requireNonNull(delegate));
         orchestrator.start();
     }
 

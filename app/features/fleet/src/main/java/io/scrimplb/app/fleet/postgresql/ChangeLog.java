@@ -1,11 +1,11 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.ConfigurationRules;
-import io.scrimplb.app.core.store.DocumentContent;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Edit;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.Migrations;
 import io.scrimplb.io.UntrustedText;
@@ -35,7 +35,7 @@ record ChangeLog(ConfigurationRules rules) {
     private static final int MAX_REASON_CHARS = 300;
     private static final String OF_DOCUMENT =
             "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ? ORDER BY number DESC, serial DESC";
-    private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
+    private static final Logger log = LoggerFactory.getLogger(ChangeLog.class);
 
     /**
      * A row of the change log.
@@ -69,7 +69,7 @@ record ChangeLog(ConfigurationRules rules) {
             boolean continues = position(connection, known.serial()).equals(known.position());
             read = readAfter(connection, continues ? known : Mirror.EMPTY, end);
             if (!continues && end.serial() > 0) {
-                LOG.warn(
+                log.warn(
                         "reloaded the whole shared configuration, because the database no longer has change {},"
                                 + " the last one read from it; this can follow a failover, a restore or 'scrimp config store"
                                 + " prune'",

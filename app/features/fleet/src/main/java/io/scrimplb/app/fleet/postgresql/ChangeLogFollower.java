@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
 import io.scrimplb.app.fleet.database.ReconnectingConnection;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 final class ChangeLogFollower {
     private static final String CHANGES = "scrimp_changes";
     private static final Backoff RECONNECT = Backoff.ofMillis(250, 4_000);
-    private static final Logger LOG = LoggerFactory.getLogger(ChangeLogFollower.class);
+    private static final Logger log = LoggerFactory.getLogger(ChangeLogFollower.class);
 
     /** Reads the change log, and calls {@link #readFailed} after any failure. */
     @FunctionalInterface
@@ -119,7 +119,7 @@ final class ChangeLogFollower {
                 case WAIT -> {}
             }
         } catch (SQLException e) {
-            LOG.debug("cannot read the change log: {}", Database.reason(e));
+            log.debug("cannot read the change log: {}", Database.reason(e));
         } finally {
             scheduleStep();
         }
@@ -134,7 +134,7 @@ final class ChangeLogFollower {
             });
             update(schedule::probeSent);
         } catch (SQLException | RuntimeException | Error e) {
-            LOG.debug("cannot send the test notification: {}", e.toString());
+            log.debug("cannot send the test notification: {}", e.toString());
             update(schedule::pushFailed);
             Database.abort(listening);
         }
@@ -159,7 +159,7 @@ final class ChangeLogFollower {
                 }
             }
         } catch (SQLException | RuntimeException | Error e) {
-            LOG.debug("no longer listening to the database: {}", e.toString());
+            log.debug("no longer listening to the database: {}", e.toString());
         } finally {
             Database.abort(listening);
         }

@@ -3,11 +3,11 @@ package io.scrimplb.app.fleet.postgresql;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.DocumentContent;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.process.Difference;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.io.IoErrorText;
@@ -42,7 +42,7 @@ final class LastGoodCopy {
      */
     private static final int MAX_CHANGES = 100;
 
-    private static final Logger LOG = LoggerFactory.getLogger(LastGoodCopy.class);
+    private static final Logger log = LoggerFactory.getLogger(LastGoodCopy.class);
 
     /**
      * The first line of a saved file. A file holds either a full copy or incremental changes.
@@ -128,11 +128,11 @@ final class LastGoodCopy {
             written = Optional.of(Files.exists(changes) ? read(changes, whole) : whole);
             base = whole;
         } catch (NoSuchFileException e) {
-            LOG.debug("there is no {} yet", file());
+            log.debug("there is no {} yet", file());
         } catch (IOException e) {
-            LOG.error("cannot read {}, the local copy of the shared configuration: {}", file(), IoErrorText.text(e));
+            log.error("cannot read {}, the local copy of the shared configuration: {}", file(), IoErrorText.text(e));
         } catch (IllegalArgumentException e) {
-            LOG.error(
+            log.error(
                     "the local copy of the shared configuration in {} is damaged; it will be rewritten once"
                             + " the documents have been loaded",
                     file());

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.postgresql;
 
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.Document;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.Document;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;

@@ -2,28 +2,28 @@ package io.scrimplb.app.fleet.postgresql;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PauseDetector;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Question;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.ConfigStore;
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.ConfigurationRules;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Edit;
-import io.scrimplb.app.core.store.Revision;
-import io.scrimplb.app.core.store.SaveResult;
-import io.scrimplb.app.core.store.StoreException;
-import io.scrimplb.app.core.store.StoreStatus;
-import io.scrimplb.app.core.store.StoreStatus.Delivery;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PauseDetector;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Question;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.ConfigStore;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.Revision;
+import io.scrimplb.app.platform.store.SaveResult;
+import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.app.platform.store.StoreStatus;
+import io.scrimplb.app.platform.store.StoreStatus.Delivery;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.StoreConfig;
 import io.scrimplb.app.fleet.database.Database;
@@ -79,7 +79,7 @@ public final class PostgresStore implements ConfigStore {
     private static final long QUIET_PULL_MILLIS = 5_000;
 
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
-    private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
+    private static final Logger log = LoggerFactory.getLogger(PostgresStore.class);
 
     /** Tells a peer the serial number of a new change. The peer answers once it has read the change from the database. */
     private static final Question<Serial, String> APPLIED =
@@ -221,7 +221,7 @@ public final class PostgresStore implements ConfigStore {
         }
         shown.stream()
                 .filter(problem -> !refusals.contains(problem))
-                .forEach(problem -> LOG.warn("{}", problem.sentence()));
+                .forEach(problem -> log.warn("{}", problem.sentence()));
         refusals = shown;
         synchronized (listeners) {
             published = mirror;
@@ -248,9 +248,9 @@ public final class PostgresStore implements ConfigStore {
         if (now != logged && (now != Delivery.PULL || ChangeLogFollower.millis() - notPullingAt >= QUIET_PULL_MILLIS)) {
             logged = now;
             if (now == Delivery.PUSH) {
-                LOG.info("change notifications from the database are arriving again");
+                log.info("change notifications from the database are arriving again");
             } else {
-                LOG.warn("{}", problems.get(0).sentence());
+                log.warn("{}", problems.get(0).sentence());
             }
         }
         copy.problem().ifPresent(problems::add);

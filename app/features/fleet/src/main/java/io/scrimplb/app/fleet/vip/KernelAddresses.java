@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.vip;
 
-import io.scrimplb.app.core.process.program.Program;
+import io.scrimplb.app.platform.process.program.Program;
 import io.scrimplb.app.fleet.config.VirtualIpConfig.Address;
 import io.scrimplb.io.IpLiteral;
 import io.scrimplb.seed.address.HostAddresses;

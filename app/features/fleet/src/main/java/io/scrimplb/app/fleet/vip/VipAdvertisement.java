@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.vip;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.peers.Codec;
+import io.scrimplb.app.platform.peers.Codec;
 
 /**
  * A VRRP-style status message, exchanged four times a second between load balancers that share a virtual IP. Do not

@@ -2,16 +2,16 @@ package io.scrimplb.app.fleet.vip;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.StartException;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.Topic;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.VirtualIpConfig;
 import io.scrimplb.app.model.problem.Problem;

@@ -3,11 +3,11 @@ package io.scrimplb.app.fleet.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;
 import io.scrimplb.app.model.schema.ConfigException;

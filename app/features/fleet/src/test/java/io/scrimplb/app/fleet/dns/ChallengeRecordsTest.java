@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.dns;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.dnsprovider.TxtRecord;
+import io.scrimplb.app.platform.dnsprovider.TxtRecord;
 import io.scrimplb.app.fleet.config.DnsConfig;
 import java.io.IOException;
 import java.net.InetAddress;

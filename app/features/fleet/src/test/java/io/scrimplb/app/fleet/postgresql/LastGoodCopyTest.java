@@ -2,9 +2,9 @@ package io.scrimplb.app.fleet.postgresql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.process.state.StateDirectory;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.scrimplb.app.fleet.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.TestCertificateAuthority;
-import io.scrimplb.app.core.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.certificates.TestCertificateAuthority;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationProtocol;

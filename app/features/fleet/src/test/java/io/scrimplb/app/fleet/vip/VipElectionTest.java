@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.vip;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;

@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.accesslog;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.Problems;
+import io.scrimplb.app.platform.process.Problems;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;

@@ -31,7 +31,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
     /** Maximum delay before a line is written, unless the disk is slow. */
     private static final Duration PERIOD = Duration.ofMillis(200);
 
-    private static final Logger LOG = LoggerFactory.getLogger(QueuedAccessLog.class);
+    private static final Logger log = LoggerFactory.getLogger(QueuedAccessLog.class);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(2);
 
     /** How often the thread checks whether lines were dropped. */
@@ -77,7 +77,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         LogTarget target = config.file()
                 .<LogTarget>map(file -> new RotatedFile(file, config.maxBytes(), config.keep()))
                 .orElseGet(LogTarget::stdout);
-        return new LineWriter(target, System::nanoTime, LOG);
+        return new LineWriter(target, System::nanoTime, log);
     }
 
     /**
@@ -123,7 +123,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
             overflowed.increment();
         } catch (RuntimeException e) {
             overflowed.increment();
-            LOG.debug("a record could not be formatted", e);
+            log.debug("a record could not be formatted", e);
         }
     }
 
@@ -170,7 +170,7 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
             } catch (OutOfMemoryError e) {
                 // Carry on despite the error. If this thread died, access logging would stop until the process is
                 // restarted.
-                LOG.debug("not enough memory", e);
+                log.debug("not enough memory", e);
             }
             if (!more) {
                 if (last) {
@@ -201,11 +201,11 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         long sum = overflowed.sum();
         boolean more = sum > overflowedBefore;
         if (more && !overflowing) {
-            LOG.warn(
+            log.warn(
                     "access log: dropping records because the log cannot be written fast enough; {} dropped so far",
                     sum);
         } else if (!more && overflowing) {
-            LOG.info("access log: no longer dropping records; {} were dropped since startup", sum);
+            log.info("access log: no longer dropping records; {} were dropped since startup", sum);
         }
         overflowing = more;
         overflowedBefore = sum;

@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.accesslog;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;

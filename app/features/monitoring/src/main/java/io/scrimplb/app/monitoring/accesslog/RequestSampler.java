@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
-import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;

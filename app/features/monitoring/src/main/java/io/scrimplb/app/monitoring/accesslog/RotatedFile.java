@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * because they contain personal data. Not thread-safe.
  */
 final class RotatedFile implements LogTarget {
-    private static final Logger LOG = LoggerFactory.getLogger(RotatedFile.class);
+    private static final Logger log = LoggerFactory.getLogger(RotatedFile.class);
 
     private final Path file;
     private final long maxBytes;
@@ -68,7 +68,7 @@ final class RotatedFile implements LogTarget {
         try {
             return maxBytes > 0 && open != null && open.isOpen() && open.size() >= limit;
         } catch (IOException e) {
-            LOG.debug("the size of {} is not known", file, e);
+            log.debug("the size of {} is not known", file, e);
             return false;
         }
     }
@@ -85,7 +85,7 @@ final class RotatedFile implements LogTarget {
             limit = maxBytes;
         } catch (IOException e) {
             limit += maxBytes;
-            LOG.warn(
+            log.warn(
                     "access log: {} cannot be renamed for rotation ({}), so it will keep growing",
                     file,
                     IoErrorText.text(e));

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.monitoring.config.AlertConfig;
 import io.scrimplb.app.monitoring.report.ProblemReport;
 import io.scrimplb.app.routing.status.Status;

@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.alert;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.process.Problems;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
 import io.scrimplb.app.model.problem.Subject;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * incidents again. Thread-safe; never blocks.
  */
 public final class Alerts implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Alerts.class);
+    private static final Logger log = LoggerFactory.getLogger(Alerts.class);
 
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
@@ -172,7 +172,7 @@ public final class Alerts implements AutoCloseable {
                 now)) {
             boolean silenced = due.ended().isPresent() && isInMaintenance(due.tracked(), now);
             AlertMessage message = silenced ? due.as(AlertMessage.Outcome.MAINTENANCE) : due;
-            LOG.warn("{}", message.text());
+            log.warn("{}", message.text());
             queues.values().forEach(queue -> queue.add(message));
         }
         save();

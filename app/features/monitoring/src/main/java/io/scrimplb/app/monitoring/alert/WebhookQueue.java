@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.MonitoringProblem;
 import io.scrimplb.app.monitoring.config.AlertConfig.Webhook;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>All methods must run on the alerts thread. None of them blocks.
  */
 final class WebhookQueue {
-    private static final Logger LOG = LoggerFactory.getLogger(WebhookQueue.class);
+    private static final Logger log = LoggerFactory.getLogger(WebhookQueue.class);
 
     /** Maximum number of queued messages. When the queue is full, the oldest message is dropped. */
     private static final int CAPACITY = 1_000;
@@ -134,13 +134,13 @@ final class WebhookQueue {
         if (response.accepted()) {
             remove(message);
             if (problem != null && failed.isEmpty()) {
-                LOG.info("alerts are reaching {} again", host());
+                log.info("alerts are reaching {} again", host());
                 problem = null;
                 fault = "";
             }
             delivered.accept(message);
         } else if (response.isFinal()) {
-            LOG.warn(
+            log.warn(
                     "{} rejected an alert with {}{}. It will not be resent. The alert was: {}",
                     host(),
                     reason,
@@ -185,7 +185,7 @@ final class WebhookQueue {
 
     private void retryAfter(Duration time, String reason, String quote) {
         if (report(reason, MonitoringProblem.WEBHOOK_UNAVAILABLE.about(host(), arg("error", reason + quote)))) {
-            LOG.warn("an alert could not be delivered to {} and will be resent: {}{}", host(), reason, quote);
+            log.warn("an alert could not be delivered to {} and will be resent: {}{}", host(), reason, quote);
         }
         retries++;
         worker.after(time, () -> {

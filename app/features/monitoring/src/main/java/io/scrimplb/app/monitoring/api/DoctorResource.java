@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.doctor.Doctor;
 import io.scrimplb.io.Json;

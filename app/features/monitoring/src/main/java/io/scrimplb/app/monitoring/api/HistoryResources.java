@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.RequestRefusedException;
-import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.EventQuery;
 import io.scrimplb.app.monitoring.report.FleetPart;

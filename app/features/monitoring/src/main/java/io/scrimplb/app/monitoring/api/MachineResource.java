@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.api;
 
-import io.scrimplb.app.core.api.MachineEntry;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.feature.AnnouncementEvents;
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.store.credentials.AccessControl;
-import io.scrimplb.app.core.store.credentials.MemberListing;
+import io.scrimplb.app.platform.api.MachineEntry;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.feature.AnnouncementEvents;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.store.credentials.AccessControl;
+import io.scrimplb.app.platform.store.credentials.MemberListing;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.monitoring.report.FleetView;
 import io.scrimplb.app.monitoring.report.HostReport;

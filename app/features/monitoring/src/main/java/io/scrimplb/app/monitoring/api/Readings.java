@@ -1,10 +1,10 @@
 package io.scrimplb.app.monitoring.api;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.AdminRequest;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.RequestRefusedException;
-import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
 import io.scrimplb.app.monitoring.report.HistorySpan;
 import io.scrimplb.io.Json;
 import java.io.ByteArrayOutputStream;

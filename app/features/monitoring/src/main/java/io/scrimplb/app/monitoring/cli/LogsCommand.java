@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.cli;
 
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandFailure;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.FigureText;
-import io.scrimplb.app.core.cli.ProcessApi;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.FigureText;
+import io.scrimplb.app.platform.cli.ProcessApi;
 import io.scrimplb.app.model.schema.ConfigException;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.report.RequestEntry;

@@ -1,13 +1,13 @@
 package io.scrimplb.app.monitoring.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.core.cli.CommandContext;
-import io.scrimplb.app.core.cli.CommandSpecs;
-import io.scrimplb.app.core.cli.ConfigFlags;
-import io.scrimplb.app.core.cli.ExitCode;
-import io.scrimplb.app.core.cli.FigureText;
-import io.scrimplb.app.core.cli.ProcessApi;
-import io.scrimplb.app.core.cli.TextTable;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ConfigFlags;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.FigureText;
+import io.scrimplb.app.platform.cli.ProcessApi;
+import io.scrimplb.app.platform.cli.TextTable;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;
 import io.scrimplb.app.routing.api.ClosedRouteResource;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.config;
 
-import io.scrimplb.app.core.config.ConfigSection;
+import io.scrimplb.app.platform.config.ConfigSection;
 import io.scrimplb.app.model.schema.Key;
 import io.scrimplb.app.model.schema.ScalarTypes;
 import io.scrimplb.app.model.schema.ValueType.ListType;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.console;
 
-import io.scrimplb.app.core.admin.Access;
-import io.scrimplb.app.core.admin.Reply;
-import io.scrimplb.app.core.admin.Resource;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.process.PortOwner;
-import io.scrimplb.app.core.process.SocketTable;
+import io.scrimplb.app.platform.process.PortOwner;
+import io.scrimplb.app.platform.process.SocketTable;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.problem.Problem;

@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.CoreProblem;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.process.PlatformProblem;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import java.time.Duration;
@@ -65,8 +65,8 @@ final class CertificateCheck {
             return Optional.empty();
         }
         Problem missing = acme || CertificateNames.isLocal(host)
-                ? CoreProblem.CERTIFICATE_BEING_ORDERED.about(host)
-                : CoreProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg("domains", host));
+                ? PlatformProblem.CERTIFICATE_BEING_ORDERED.about(host)
+                : PlatformProblem.DOMAIN_WITHOUT_CERTIFICATE.of(arg("domains", host));
         return Optional.of(matching.stream()
                 .flatMap(certificate -> certificate.problem().stream())
                 .findFirst()
@@ -75,6 +75,6 @@ final class CertificateCheck {
 
     private static boolean isValid(CertificateStatus certificate) {
         return certificate.notAfter() != null
-                && certificate.dateProblem().stream().allMatch(problem -> problem.is(CoreProblem.CERTIFICATE_EXPIRING));
+                && certificate.dateProblem().stream().allMatch(problem -> problem.is(PlatformProblem.CERTIFICATE_EXPIRING));
     }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;
 import io.scrimplb.membership.Inquiry;
@@ -61,7 +61,7 @@ public final class CheckAnswers implements MembershipEvents {
         if (findings.stream().anyMatch(finding -> finding.severity() != Problem.Severity.UNKNOWN)) {
             return Placement.State.FAULTY;
         }
-        if (findings.stream().anyMatch(finding -> finding.is(CoreProblem.CERTIFICATE_BEING_ORDERED))) {
+        if (findings.stream().anyMatch(finding -> finding.is(PlatformProblem.CERTIFICATE_BEING_ORDERED))) {
             return Placement.State.PENDING;
         }
         // It is normal that only the clients know a name such as nas.lan.

@@ -2,9 +2,9 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.certificates.CertificateNames;
-import io.scrimplb.app.core.process.ContainerBridges;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.certificates.CertificateNames;
+import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;

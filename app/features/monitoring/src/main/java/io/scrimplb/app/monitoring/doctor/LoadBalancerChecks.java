@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.LoadBalancerConfig;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.Version;
+import io.scrimplb.app.platform.config.LoadBalancerConfig;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.process.Version;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;

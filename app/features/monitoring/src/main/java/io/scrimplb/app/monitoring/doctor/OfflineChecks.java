@@ -2,12 +2,12 @@ package io.scrimplb.app.monitoring.doctor;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.cli.ProcessSearch;
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.config.TlsConfig;
-import io.scrimplb.app.core.config.load.CertificateFiles;
-import io.scrimplb.app.core.config.load.LoadedConfig;
-import io.scrimplb.app.core.process.PortOwner;
+import io.scrimplb.app.platform.cli.ProcessSearch;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.load.CertificateFiles;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.PortOwner;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.catalogue.DoctorFinding;

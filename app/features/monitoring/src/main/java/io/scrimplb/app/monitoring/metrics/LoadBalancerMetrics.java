@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.metrics;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.proxy.transport.loop.MemoryBudget;
 import io.scrimplb.proxy.transport.loop.MemoryBudget.Area;

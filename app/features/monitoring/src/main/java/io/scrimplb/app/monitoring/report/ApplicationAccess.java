@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.scrimplb.app.core.config.settings.SharedConfig;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
 import io.scrimplb.app.model.application.AuthSpec;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.routing.control.ListenerStatus;

@@ -1,11 +1,11 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.admin.ApiToken;
-import io.scrimplb.app.core.process.Difference;
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.Document;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.admin.ApiToken;
+import io.scrimplb.app.platform.process.Difference;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.Document;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import java.util.HashSet;
 import java.util.Set;

@@ -14,7 +14,7 @@ final class Entries {
     /** The JSON field that lists which load balancers reported a merged entry. */
     static final String SEEN_BY = "load-balancers";
 
-    private static final Logger LOG = LoggerFactory.getLogger(Entries.class);
+    private static final Logger log = LoggerFactory.getLogger(Entries.class);
 
     private Entries() {}
 
@@ -35,7 +35,7 @@ final class Entries {
             try {
                 records.add(Json.read(entry, type));
             } catch (IllegalArgumentException e) {
-                LOG.debug("skipped an unreadable {}: {}", type.getSimpleName(), e.getMessage());
+                log.debug("skipped an unreadable {}: {}", type.getSimpleName(), e.getMessage());
             }
         }
         return records;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.feature.Feature;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.feature.Feature;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.roles.balancer.LoadBalancerStatus.Activity;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.status.ClusterEvent;

@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.report;
 
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Question;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Question;
 import io.scrimplb.io.Json;
 import io.scrimplb.io.JsonLimits;
 import java.io.ByteArrayInputStream;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedState;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayInputStream;

@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.sun.management.OperatingSystemMXBean;
-import io.scrimplb.app.core.metrics.ProcessMetrics;
+import io.scrimplb.app.platform.metrics.ProcessMetrics;
 import io.scrimplb.app.model.application.Route;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;

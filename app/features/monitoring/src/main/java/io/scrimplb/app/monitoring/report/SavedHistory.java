@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.io.IoErrorText;
 import java.io.IOException;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.config.RoutingHints;
+import io.scrimplb.app.platform.config.RoutingHints;
 import io.scrimplb.app.routing.traffic.TrafficSample;
 import io.scrimplb.app.routing.traffic.TrafficStats;
 import io.scrimplb.proxy.telemetry.RequestCounters;

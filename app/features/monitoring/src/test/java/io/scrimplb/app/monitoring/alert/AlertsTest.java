@@ -8,17 +8,17 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.TestProblems;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.TestProblems;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.AlertFeature;
@@ -260,7 +260,7 @@ class AlertsTest {
     @Test
     void aProblemOfOneLoadBalancerDoesNotHideThatOfAnother() {
         recover();
-        problems.add(CoreProblem.STATE_NOT_SAVED.of(
+        problems.add(PlatformProblem.STATE_NOT_SAVED.of(
                 arg("file", "a file"), arg("error", "the disk is full"), arg("consequence", "it is lost")));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
@@ -274,7 +274,7 @@ class AlertsTest {
     @Test
     void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
         recover();
-        problems.add(CoreProblem.CONFIGURATION_INVALID.of(arg("errors", "has a typo")));
+        problems.add(PlatformProblem.CONFIGURATION_INVALID.of(arg("errors", "has a typo")));
         untroubled.add("lb-0");
         start(2, webhook(Format.NTFY, null));
         assertThat(next().title()).isEqualTo("The configuration file on lb-1 is not in force");

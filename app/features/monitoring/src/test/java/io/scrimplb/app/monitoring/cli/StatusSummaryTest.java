@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.cli;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.monitoring.report.ApplicationEntry;

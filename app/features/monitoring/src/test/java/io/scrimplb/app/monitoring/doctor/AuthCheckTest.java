@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.TestSettings;
+import io.scrimplb.app.platform.config.TestSettings;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationOptions;
 import io.scrimplb.app.model.application.AuthSpec;

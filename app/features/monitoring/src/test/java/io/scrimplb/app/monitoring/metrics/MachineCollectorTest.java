@@ -2,7 +2,7 @@ package io.scrimplb.app.monitoring.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.Metrics;
 import io.scrimplb.app.routing.planner.MemberStatus;
 import io.scrimplb.app.routing.planner.MemberStatus.Condition;
 import io.scrimplb.membership.Claims;

@@ -2,11 +2,11 @@ package io.scrimplb.app.monitoring.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.metrics.AppMetrics;
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.metrics.AppMetrics;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.app.routing.status.ClusterMetrics;
 import io.scrimplb.membership.MembershipStats;

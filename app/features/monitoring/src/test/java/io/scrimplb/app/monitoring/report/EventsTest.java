@@ -3,12 +3,12 @@ package io.scrimplb.app.monitoring.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.config.settings.Lineage;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.store.Configuration;
-import io.scrimplb.app.core.store.Document;
-import io.scrimplb.app.core.store.DocumentKey;
-import io.scrimplb.app.core.store.Revision;
+import io.scrimplb.app.platform.config.settings.Lineage;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.Document;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Revision;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.testing.TestClock;
 import java.time.Clock;

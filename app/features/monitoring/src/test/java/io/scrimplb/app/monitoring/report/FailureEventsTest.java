@@ -3,7 +3,7 @@ package io.scrimplb.app.monitoring.report;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;

@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.process.ManualWorker;
-import io.scrimplb.app.core.process.state.SavedStates;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.roles.balancer.LoadBalancerStatus.Activity;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.ThreadMXBean;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.monitoring.report.HistoryQuery.Scope;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.monitoring.report;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;

@@ -2,10 +2,10 @@ package io.scrimplb.app.monitoring.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import io.scrimplb.app.routing.catalogue.RoutingProblem;
@@ -160,7 +160,7 @@ final class StatusChangesTest {
 
     @Test
     void anOrderOfACertificateIsToldOnlyWhenItFails() {
-        Look ordered = new Look().withoutCertificate(CoreProblem.CERTIFICATE_BEING_ORDERED.about("a.test"));
+        Look ordered = new Look().withoutCertificate(PlatformProblem.CERTIFICATE_BEING_ORDERED.about("a.test"));
 
         assertThat(changes(new Look(), ordered)).isEmpty();
         assertThat(changes(ordered, new Look().withoutCertificate(TestProblems.of("certificate", "was refused"))))

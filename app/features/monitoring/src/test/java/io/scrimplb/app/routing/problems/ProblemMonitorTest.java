@@ -3,12 +3,12 @@ package io.scrimplb.app.routing.problems;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.certificates.CertificateSource;
-import io.scrimplb.app.core.certificates.CertificateStatus;
-import io.scrimplb.app.core.config.SharedConfigReader;
-import io.scrimplb.app.core.config.settings.SharedConfig;
-import io.scrimplb.app.core.process.CoreProblem;
-import io.scrimplb.app.core.process.TestProblems;
+import io.scrimplb.app.platform.certificates.CertificateSource;
+import io.scrimplb.app.platform.certificates.CertificateStatus;
+import io.scrimplb.app.platform.config.SharedConfigReader;
+import io.scrimplb.app.platform.config.settings.SharedConfig;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.TestProblems;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.ProblemCode;
@@ -428,7 +428,7 @@ final class ProblemMonitorTest {
     void aBackendCannotForgeAHeadlineAndMayUseAnUnknownCode() {
         report(
                 join("a", Claims.UNLIMITED, "192.168.1.10"),
-                ReportedProblems.toEntry(CoreProblem.CERTIFICATE_EXPIRED.about("bank.test", arg("time", now))),
+                ReportedProblems.toEntry(PlatformProblem.CERTIFICATE_EXPIRED.about("bank.test", arg("time", now))),
                 new Entry("from-the-future", "docker", "", "", false, Map.of("machine", "web2")));
 
         assertThat(judge().problems()).hasSize(2).allSatisfy(problem -> {

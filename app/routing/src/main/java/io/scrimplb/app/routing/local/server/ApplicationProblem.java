@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.local.server;
 
-import io.scrimplb.app.core.process.LogLimiter;
+import io.scrimplb.app.platform.process.LogLimiter;
 import io.scrimplb.app.model.problem.Problem;
 import io.scrimplb.app.model.problem.Subject;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.scrimplb.app.routing.rollout.service;
 
-import io.scrimplb.app.core.process.state.ClusterMark;
-import io.scrimplb.app.core.process.state.SavedState;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.process.state.ClusterMark;
+import io.scrimplb.app.platform.process.state.SavedState;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import io.scrimplb.app.routing.rollout.RolloutMessage;
 import java.util.List;
 import java.util.Optional;

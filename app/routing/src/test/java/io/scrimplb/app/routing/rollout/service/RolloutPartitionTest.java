@@ -2,9 +2,9 @@ package io.scrimplb.app.routing.rollout.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedFleet.Host;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

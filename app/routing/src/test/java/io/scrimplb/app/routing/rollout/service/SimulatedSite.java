@@ -1,12 +1,12 @@
 package io.scrimplb.app.routing.rollout.service;
 
-import io.scrimplb.app.core.feature.FeatureContext;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.SimulatedFleet;
-import io.scrimplb.app.core.peers.SimulatedFleet.Host;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.ClusterMark;
+import io.scrimplb.app.platform.feature.FeatureContext;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.SimulatedFleet;
+import io.scrimplb.app.platform.peers.SimulatedFleet.Host;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.ClusterMark;
 import io.scrimplb.app.model.application.Announcement;
 import io.scrimplb.app.model.application.Application;
 import io.scrimplb.app.model.application.ApplicationVersion;

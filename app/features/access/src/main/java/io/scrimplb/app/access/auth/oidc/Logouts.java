@@ -1,14 +1,14 @@
 package io.scrimplb.app.access.auth.oidc;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.scrimplb.app.core.peers.MapStorage;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.ReplicatedTable;
-import io.scrimplb.app.core.peers.Replication;
-import io.scrimplb.app.core.peers.Roster;
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.SavedStates;
+import io.scrimplb.app.platform.peers.MapStorage;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.ReplicatedTable;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.peers.Roster;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.SavedStates;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

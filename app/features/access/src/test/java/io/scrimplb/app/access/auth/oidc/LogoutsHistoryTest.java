@@ -2,8 +2,8 @@ package io.scrimplb.app.access.auth.oidc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.TableDefinition;
-import io.scrimplb.app.core.peers.TableSimulation;
+import io.scrimplb.app.platform.peers.TableDefinition;
+import io.scrimplb.app.platform.peers.TableSimulation;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import io.scrimplb.app.core.process.program.Program;
+import io.scrimplb.app.platform.process.program.Program;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

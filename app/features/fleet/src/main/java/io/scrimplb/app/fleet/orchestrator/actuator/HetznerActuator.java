@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
-import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import java.io.IOException;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.scrimplb.app.fleet.orchestrator.actuator;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.orchestrator.actuator.Actuator.OrderRejectedException;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.actuator;
 
-import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 

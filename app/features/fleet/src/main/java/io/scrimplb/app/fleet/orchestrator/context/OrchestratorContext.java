@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.context;
 
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Roster;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Roster;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.status.ClusterEvent;
 import io.scrimplb.app.routing.status.Status;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;
 import io.scrimplb.io.Json;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.process.Worker;
+import io.scrimplb.app.platform.process.Worker;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.planner.EndpointStatus;
@@ -27,7 +27,7 @@ final class LoadCollector {
 
     private final OrchestratorTopics topics;
     private final OrchestratorContext context;
-    private final OrchestratorAgent agent;
+    private final OrchestratorDelegate delegate;
     private final List<String> applications;
     private final Map<String, LoadReport> unreported = new HashMap<>();
     private final Map<String, Sample> reported = new HashMap<>();
@@ -35,12 +35,12 @@ final class LoadCollector {
 
     LoadCollector(
             OrchestratorContext context,
-            OrchestratorAgent agent,
+            OrchestratorDelegate delegate,
             OrchestratorTopics topics,
             OrchestratorConfig config) {
         this.topics = topics;
         this.context = context;
-        this.agent = agent;
+        this.delegate = delegate;
         this.applications = config.groups().stream()
                 .flatMap(group -> group.application().stream())
                 .toList();
@@ -60,7 +60,7 @@ final class LoadCollector {
                         LoadReport.figuresOf(context.conditions().hostLoad(member.id()));
                 unreported.put(member.id(), new LoadReport(true, true, figures));
             } else if (member.id().equals(self)) {
-                unreported.put(self, agent.read(applications));
+                unreported.put(self, delegate.read(applications));
             } else {
                 context.peers()
                         .ask(

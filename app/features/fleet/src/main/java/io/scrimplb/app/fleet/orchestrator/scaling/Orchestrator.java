@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.process.Worker;
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.StoreConfig;
@@ -58,7 +58,7 @@ public final class Orchestrator implements AutoCloseable {
     private final OrchestratorTopics topics;
     private final OrchestratorConfig config;
     private final OrchestratorContext context;
-    private final OrchestratorAgent agent;
+    private final OrchestratorDelegate delegate;
     private final String self;
     private final OrchestratorRoles roles = new OrchestratorRoles(now());
 
@@ -84,11 +84,11 @@ public final class Orchestrator implements AutoCloseable {
      *     ID, this orchestrator becomes inactive
      * @throws IOException if the ledger file in the state directory cannot be read; the message is one line
      */
-    public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorAgent agent)
+    public Orchestrator(ScrimpConfig all, String self, OrchestratorContext context, OrchestratorDelegate delegate)
             throws IOException {
         this.config = all.loadBalancer().section(OrchestratorConfig.class).orElseThrow();
         this.context = context;
-        this.agent = agent;
+        this.delegate = delegate;
         this.self = self;
         this.topics = new OrchestratorTopics(context.peers());
         StateDirectory state = new StateDirectory(all.loadBalancer().tls().statePath());
@@ -108,7 +108,7 @@ public final class Orchestrator implements AutoCloseable {
                 new ScalingController(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);
         this.status = new OrchestratorStatus(config.groups());
 
-        this.collector = new LoadCollector(context, agent, topics, config);
+        this.collector = new LoadCollector(context, delegate, topics, config);
         this.providers = new Providers(
                 config,
                 all.cluster().secret(),
@@ -250,7 +250,7 @@ public final class Orchestrator implements AutoCloseable {
         }
         if (!ids.isEmpty()) {
             topics.retirements.broadcast(ids);
-            agent.retire(ids);
+            delegate.retire(ids);
         }
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.metrics.Metrics;
-import io.scrimplb.app.core.metrics.Metrics.Descriptor;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.metrics.Metrics.Descriptor;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;

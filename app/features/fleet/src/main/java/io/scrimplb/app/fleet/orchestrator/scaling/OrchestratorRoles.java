@@ -1,6 +1,6 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.peers.PeerView;
+import io.scrimplb.app.platform.peers.PeerView;
 import io.scrimplb.app.routing.health.CheckShard;
 import io.scrimplb.membership.Member;
 import java.util.Comparator;

@@ -1,9 +1,9 @@
 package io.scrimplb.app.fleet.orchestrator.scaling;
 
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Question;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Question;
+import io.scrimplb.app.platform.peers.Topic;
 import io.scrimplb.io.Json;
 import java.time.Duration;
 import java.util.HashMap;
@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The messages among orchestrators, and between an orchestrator and the {@link OrchestratorAgent}s. Thread-safe. */
+/** The messages among orchestrators, and between an orchestrator and the {@link OrchestratorDelegate}s. Thread-safe. */
 public final class OrchestratorTopics {
     /** The topic for asking a load balancer for a {@link LoadReport}. The request lists the applications to measure. */
     public static final String LOAD_REQUEST = "orchestrator-load";

@@ -3,7 +3,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.app.core.dnsprovider.JsonApi;
+import io.scrimplb.app.platform.dnsprovider.JsonApi;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.model.problem.Problem;
 import java.io.IOException;

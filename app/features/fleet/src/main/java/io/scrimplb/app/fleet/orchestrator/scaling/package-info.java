@@ -1,7 +1,7 @@
 /**
  * Scales the number of load balancers and backends. The entry point is {@link
  * io.scrimplb.app.fleet.orchestrator.scaling.Orchestrator}. Every load balancer runs an {@link
- * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorAgent}, which answers the orchestrators' requests.
+ * io.scrimplb.app.fleet.orchestrator.scaling.OrchestratorDelegate}, which answers the orchestrators' requests.
  *
  * <ul>
  * <li>{@code OrchestratorRoles} picks the master orchestrator and divides the members among the orchestrators.

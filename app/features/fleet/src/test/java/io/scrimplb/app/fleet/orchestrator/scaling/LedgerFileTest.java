@@ -3,7 +3,7 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.core.process.state.StateDirectory;
+import io.scrimplb.app.platform.process.state.StateDirectory;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.Machine;
 import io.scrimplb.app.fleet.orchestrator.scaling.Ledger.State;
 import io.scrimplb.app.fleet.orchestrator.scaling.PrimaryLedgerStore.Saved;

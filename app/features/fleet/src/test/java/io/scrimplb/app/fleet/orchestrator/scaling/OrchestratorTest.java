@@ -2,13 +2,13 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.config.ConfigSchema;
-import io.scrimplb.app.core.config.Overrides;
-import io.scrimplb.app.core.config.ScrimpConfig;
-import io.scrimplb.app.core.config.load.ConfigLoader;
-import io.scrimplb.app.core.config.load.LoadRequest;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.Rosters;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Overrides;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.load.ConfigLoader;
+import io.scrimplb.app.platform.config.load.LoadRequest;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.Rosters;
 import io.scrimplb.app.fleet.FleetModule;
 import io.scrimplb.app.fleet.orchestrator.context.OrchestratorContext;
 import io.scrimplb.app.routing.condition.MemberConditions;
@@ -76,8 +76,8 @@ class OrchestratorTest {
                     (orchestrators, workers) -> divisions.add(workers),
                     event -> {},
                     (machine, role, claims, ttl) -> Optional.empty());
-            OrchestratorAgent agent = new OrchestratorAgent(context, proxy.traffic(), true, () -> false, () -> {});
-            Orchestrator orchestrator = new Orchestrator(config, "lb1", context, agent);
+            OrchestratorDelegate delegate = new OrchestratorDelegate(context, proxy.traffic(), true, () -> false, () -> {});
+            Orchestrator orchestrator = new Orchestrator(config, "lb1", context, delegate);
             try (orchestrator) {
                 orchestrator.start();
                 awaitBeat(workers ->

@@ -2,10 +2,10 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.core.peers.Codec;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.Topic;
+import io.scrimplb.app.platform.peers.Codec;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.Topic;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.scrimplb.app.fleet.orchestrator.scaling;
 
 import static io.scrimplb.app.model.problem.ProblemCode.arg;
 
-import io.scrimplb.app.core.peers.PeerView;
-import io.scrimplb.app.core.peers.Peers;
-import io.scrimplb.app.core.peers.SimulatedNetwork;
-import io.scrimplb.app.core.peers.Topic;
-import io.scrimplb.app.core.process.ManualWorker;
+import io.scrimplb.app.platform.peers.PeerView;
+import io.scrimplb.app.platform.peers.Peers;
+import io.scrimplb.app.platform.peers.SimulatedNetwork;
+import io.scrimplb.app.platform.peers.Topic;
+import io.scrimplb.app.platform.process.ManualWorker;
 import io.scrimplb.app.fleet.catalogue.FleetProblem;
 import io.scrimplb.app.fleet.config.OrchestratorConfig;
 import io.scrimplb.app.fleet.config.OrchestratorConfig.Group;

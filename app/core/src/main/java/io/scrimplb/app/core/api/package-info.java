@@ -1,8 +1,0 @@
-/**
- * Admin API resources for managing the shared configuration, credentials and the process. Also contains reply types
- * common to all resources.
- */
-@NullMarked
-package io.scrimplb.app.core.api;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Reads the definition of an application from a file, a flag, labels, an API request or an announcement. All of them
- * use the keys of {@link ApplicationSchema}.
- */
-@NullMarked
-package io.scrimplb.app.core.config.application;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,0 @@
-/**
- * Loads and reloads the configuration from flags, the environment and a file. The entry point is {@link ConfigLoader}.
- */
-@NullMarked
-package io.scrimplb.app.core.config.load;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * How an application's traffic is handled: filters, balancing, timeouts, roll-outs and error pages. {@link
- * ApplicationDefaults} combines an application's own settings with the operator's defaults and overrides.
- */
-@NullMarked
-package io.scrimplb.app.core.config.settings;
-
-import org.jspecify.annotations.NullMarked;

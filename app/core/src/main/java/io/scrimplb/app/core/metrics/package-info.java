@@ -1,8 +1,0 @@
-/**
- * The process's Micrometer registry. Each feature registers its own meters through {@link Metrics}. To keep the number
- * of time series bounded, labels never contain hosts, paths or client addresses.
- */
-@NullMarked
-package io.scrimplb.app.core.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The codes and texts of the problems that this module reports. */
-@NullMarked
-package io.scrimplb.app.agent.catalogue;
-
-import org.jspecify.annotations.NullMarked;

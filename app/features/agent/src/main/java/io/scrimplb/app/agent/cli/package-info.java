@@ -1,5 +1,0 @@
-/** The commands that add, deploy, drain, promote and roll back applications. */
-@NullMarked
-package io.scrimplb.app.agent.cli;
-
-import org.jspecify.annotations.NullMarked;

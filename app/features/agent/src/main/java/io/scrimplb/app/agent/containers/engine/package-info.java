@@ -1,8 +1,0 @@
-/**
- * A client for the Docker API, which Podman also implements. Includes socket discovery and the records that describe
- * containers and images.
- */
-@NullMarked
-package io.scrimplb.app.agent.containers.engine;
-
-import org.jspecify.annotations.NullMarked;

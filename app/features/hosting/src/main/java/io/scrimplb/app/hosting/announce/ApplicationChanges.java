@@ -1,0 +1,638 @@
+package io.scrimplb.app.hosting.announce;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.deploy.Deploys;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.config.application.ApplicationFile;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.process.SocketTable;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationVersion;
+import io.scrimplb.app.model.application.LocalTarget;
+import io.scrimplb.app.model.application.SleepConfig;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.DocumentEditor.UneditableException;
+import io.scrimplb.app.model.schema.NetworkTypes;
+import io.scrimplb.app.routing.local.server.HiddenHomes;
+import io.scrimplb.io.Backoff;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Inquiry;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.Placement;
+import io.scrimplb.membership.Role;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@code scrimp add}, {@code edit}, {@code remove} and {@code reopen}. Thread-safe; methods
+ * may block for several seconds.
+ *
+ * <p>First, a load balancer checks the change for conflicts with applications on other machines. Then this class
+ * announces the change and waits until the application is being served.
+ */
+public final class ApplicationChanges implements MembershipEvents {
+    /**
+     * The timeout for an inquiry to the load balancers, including retries. It gives a newly started backend enough time
+     * to join the cluster.
+     */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    /**
+     * The delay before asking the load balancers about an application again.
+     */
+    private static final Backoff ASK_AGAIN = Backoff.ofMillis(50, 1_000);
+
+    private static final String NO_ANSWER = "no load balancer is responding; run 'scrimp doctor' to find the cause";
+
+    /** Thrown when a change is rejected. The message explains the reason to the user. */
+    public static final class RefusedException extends Exception {
+        private static final long serialVersionUID = 1;
+
+        RefusedException(String message) {
+            super(message);
+        }
+    }
+
+    /**
+     * An unsaved change to an application file.
+     *
+     * @param name the application name given by the user. The file may also define other applications
+     * @param before the current file, which is empty for a new application
+     * @param after the file to write
+     * @param setsTarget whether the user specified where requests should go, such as a port. If so, this overrides any
+     *     destination set earlier by {@code scrimp deploy}
+     */
+    public record Change(String name, ApplicationFile before, ApplicationFile after, boolean setsTarget) {
+        /** Returns the first endpoint of each new or modified application. */
+        List<Application> changed() {
+            return after.applications().stream()
+                    .map(Application::name)
+                    .distinct()
+                    .filter(applicationName -> !Application.haveSameContent(
+                            after.endpoints(applicationName), before.endpoints(applicationName)))
+                    .map(applicationName -> after.endpoints(applicationName).get(0))
+                    .toList();
+        }
+
+        /**
+         * Returns the directories and Unix sockets that this change starts serving, or serves with different options.
+         */
+        List<LocalTarget> newLocalTargets() {
+            return after.applications().stream()
+                    .filter(application -> before.endpoints(application.name()).stream()
+                            .noneMatch(old -> old.local().equals(application.local())))
+                    .flatMap(application -> application.local().stream())
+                    .toList();
+        }
+
+        /** Returns whether this change gives an application a new directory, list file, socket or systemd unit. */
+        public boolean namesPathOrUnit() {
+            return !newLocalTargets().isEmpty()
+                    || !listFiles(before).containsAll(listFiles(after))
+                    || after.applications().stream()
+                            .anyMatch(application -> unit(application).isPresent()
+                                    && before.endpoints(application.name()).stream()
+                                            .noneMatch(old -> unit(old).equals(unit(application))));
+        }
+
+        private static List<String> listFiles(ApplicationFile file) {
+            return file.applications().stream()
+                    .flatMap(application -> application.listFiles().stream())
+                    .toList();
+        }
+
+        private static Optional<String> unit(Application application) {
+            return application.sleep().flatMap(SleepConfig::unit);
+        }
+
+        /** Returns the application's previous target and routes, or empty if they are unchanged. */
+        public Optional<String> replaces() {
+            Optional<ApplicationFlag> next =
+                    after.endpoints(name).stream().findFirst().map(ApplicationFlag::of);
+            return before.endpoints(name).stream()
+                    .findFirst()
+                    .map(ApplicationFlag::of)
+                    .filter(former -> !next.equals(Optional.of(former)))
+                    .map(ApplicationFlag::text);
+        }
+    }
+
+    /**
+     * An application defined in this process.
+     *
+     * @param editable whether the definition comes from an application file; see {@link #file}
+     */
+    public record Defined(List<Application> endpoints, ValueOrigin origin, boolean editable) {}
+
+    private final ApplicationFiles files;
+    private final Optional<Path> state;
+    private final Announcer announcer;
+    private final Deploys deploys;
+    private final Optional<ContainerWatcher> containers;
+    private final Supplier<Optional<Membership>> cluster;
+    private final BlockingQueue<Placement> answers = new ArrayBlockingQueue<>(16);
+    private long lastNumber;
+
+    ApplicationChanges(
+            ApplicationFiles files,
+            Optional<Path> state,
+            Announcer announcer,
+            Deploys deploys,
+            Optional<ContainerWatcher> containers,
+            Supplier<Optional<Membership>> cluster) {
+        this.files = files;
+        this.state = state;
+        this.announcer = announcer;
+        this.deploys = deploys;
+        this.containers = containers;
+        this.cluster = cluster;
+    }
+
+    @Override
+    public void placed(Placement placement) {
+        var unused = answers.offer(placement);
+    }
+
+    /** Returns the applications of this process, by name. Reads no file. */
+    public SortedMap<String, Defined> defined() {
+        SortedMap<String, Defined> all = new TreeMap<>();
+        announcer
+                .defined()
+                .forEach((name, endpoints) -> announcer
+                        .origin(name)
+                        .ifPresent(
+                                origin -> all.put(name, new Defined(endpoints, origin, files.defines(name, origin)))));
+        return all;
+    }
+
+    /**
+     * Returns the application file that defines an application, even if the file is currently invalid. Returns empty if
+     * this process has no such application.
+     *
+     * @throws RefusedException if the application exists but is defined elsewhere, such as in the main configuration
+     *     file
+     */
+    public Optional<ApplicationFile> file(String name) throws RefusedException {
+        Optional<ValueOrigin> elsewhere = announcer.origin(name).filter(origin -> !files.defines(name, origin));
+        if (elsewhere.isPresent()) {
+            throw new RefusedException(whereToChange(elsewhere.get()));
+        }
+        return files.find(name);
+    }
+
+    /**
+     * Returns an application's file for editing through the API. An invalid file could contain secrets, so it is
+     * available only through the admin Unix socket.
+     *
+     * @param atSocket whether the client is connected through the Unix socket
+     */
+    public Optional<ApplicationFile> fileToEdit(String name, boolean atSocket) throws RefusedException {
+        Optional<ApplicationFile> found = file(name);
+        ApplicationFile invalid =
+                found.filter(file -> file.endpoints(name).isEmpty()).orElse(null);
+        if (invalid != null && !atSocket) {
+            throw new RefusedException(invalid.path()
+                    + " contains an error; to correct the file, run this on the application's machine: scrimp edit "
+                    + name);
+        }
+        if (invalid != null && invalid.text().isEmpty()) {
+            throw new RefusedException(invalid.path() + " is empty or cannot be read; correct or delete it yourself");
+        }
+        return found;
+    }
+
+    private static String whereToChange(ValueOrigin origin) {
+        if (origin instanceof ValueOrigin.Container) {
+            return "it is defined by the labels of " + origin + "; change the labels, or delete the containers";
+        }
+        if (origin instanceof ValueOrigin.InFile) {
+            return "it is defined in " + origin + "; change it there, and run: scrimp reload";
+        }
+        return "it is defined by " + origin + "; change that definition and restart Scrimp LB";
+    }
+
+    /**
+     * Prepares a change that creates an application or updates the specified parts of an existing application.
+     *
+     * @param settings see {@link ApplicationFile#with}
+     * @throws IllegalArgumentException if the result is invalid; the message has one line per error
+     */
+    public Change plan(ApplicationFlag flag, ObjectNode settings) throws RefusedException {
+        String name = ApplicationVersion.nameIn(flag.name());
+        Optional<ApplicationFile> present = file(name);
+        boolean setsTarget = !flag.target().isEmpty();
+        try {
+            if (present.isEmpty()) {
+                ApplicationFile created =
+                        files.create(name).with(flag, settings).withMissingDirsAllowed();
+                return checked(new Change(name, created.deleted(), created, setsTarget));
+            }
+            ApplicationFile before = valid(present.get(), name);
+            // The file was valid, so any path outside allowed-dirs comes from the caller.
+            return checked(new Change(name, before, before.with(flag, settings).withMissingDirsAllowed(), setsTarget));
+        } catch (IOException e) {
+            throw new RefusedException(IoErrorText.text(e));
+        } catch (UneditableException e) {
+            throw uneditable(name, e);
+        }
+    }
+
+    /**
+     * Prepares a change that replaces the text of an application's file.
+     *
+     * @throws IllegalArgumentException if the text is invalid; the message has one line per error
+     */
+    public Change plan(String name, ApplicationFile before, String text) {
+        ApplicationFile after = before.withText(text);
+        // An invalid file may hold paths that a less trusted user has written, and those must not become allowed.
+        return checked(
+                new Change(name, before, before.errors().isEmpty() ? after.withMissingDirsAllowed() : after, false));
+    }
+
+    private static ApplicationFile valid(ApplicationFile file, String name) throws RefusedException {
+        if (file.endpoints(name).isEmpty()) {
+            throw new RefusedException(
+                    file.path() + " contains an error; delete the file, or correct it with: scrimp edit " + name);
+        }
+        return file;
+    }
+
+    private static RefusedException uneditable(String name, UneditableException cause) {
+        return new RefusedException("the application's file cannot be changed automatically, because "
+                + cause.getMessage() + "; make the change yourself with: scrimp edit " + name);
+    }
+
+    private static Change checked(Change change) {
+        List<Problem> errors = change.after().errors();
+        if (!errors.isEmpty()) {
+            throw new IllegalArgumentException(
+                    errors.stream().map(Problem::toString).collect(Collectors.joining("\n")));
+        }
+        for (Application former : change.before().applications()) {
+            if (change.after().endpoints(former.name()).isEmpty()) {
+                throw new IllegalArgumentException("the file would no longer define " + former.name()
+                        + "; an application cannot be renamed or removed by editing, so keep that name in the"
+                        + " file. To remove the application, use 'scrimp remove'");
+            }
+        }
+        if (change.after().applications().isEmpty()) {
+            throw new IllegalArgumentException("the file would define no application");
+        }
+        return change;
+    }
+
+    /** Checks that a change is allowed and that its routes are free. */
+    public synchronized void check(Change change) throws RefusedException {
+        if (change.setsTarget() && deploys.deploying().contains(change.name())) {
+            throw new RefusedException("a deploy of " + change.name() + " is running; wait until it has finished");
+        }
+        for (LocalTarget target : change.newLocalTargets()) {
+            Optional<String> fault = fault(target);
+            if (fault.isPresent()) {
+                throw new RefusedException(fault.get());
+            }
+        }
+        for (Application application : change.changed()) {
+            Optional<ApplicationFile> home = file(application.name());
+            if (home.isPresent() && !home.get().path().equals(change.before().path())) {
+                throw new RefusedException(application.name() + " is already defined in "
+                        + home.get().path());
+            }
+            if (ContainerBridges.IS_BRIDGED
+                    && (change.setsTarget() || change.replaces().isPresent())) {
+                checkOutsideContainer(application);
+            }
+            var unused = ask(Inquiry.Question.ADDING, application);
+        }
+    }
+
+    /** Refuses a port of this process's own container, unless an application really runs in that container. */
+    private static void checkOutsideContainer(Application application) throws RefusedException {
+        String host = application.host();
+        int port = application.applicationPort();
+        boolean own = application.hasPort()
+                && application.local().isEmpty()
+                && (host == null ? application.endpoint() == null : NetworkTypes.isLoopback(host));
+        if (own
+                && SocketTable.listeners(
+                                new InetSocketAddress("127.0.0.1", port),
+                                !application.protocol().usesTcp())
+                        .isEmpty()) {
+            throw new RefusedException("nothing listens on port " + port
+                    + " inside the container of Scrimp LB. For a port of the host, write" + " host.docker.internal:"
+                    + port + ", and for another container, NAME:" + port);
+        }
+    }
+
+    /**
+     * Saves a change and waits until a load balancer serves the application. Restores the previous file if that fails.
+     * Call {@link #check} first.
+     *
+     * @return where the named application is served
+     */
+    public synchronized Placement apply(Change change) throws RefusedException {
+        List<Path> paths = change.namesPathOrUnit() ? change.after().missingAllowedDirs() : List.of();
+        try {
+            return saveAndAwait(change, files.allow(paths));
+        } catch (IOException e) {
+            throw new RefusedException("allowed-dirs cannot be extended: " + IoErrorText.text(e));
+        } catch (RefusedException e) {
+            files.disallow(paths);
+            throw e;
+        }
+    }
+
+    private Placement saveAndAwait(Change change, List<String> notes) throws RefusedException {
+        boolean changes = !change.after().text().equals(change.before().text());
+        if (changes) {
+            save(change.after(), change.name());
+        }
+        try {
+            Application named = change.after().endpoints(change.name()).stream()
+                    .findFirst()
+                    .orElse(change.after().applications().get(0));
+            for (Application other : change.changed()) {
+                if (!other.name().equals(named.name())) {
+                    var unused = ask(Inquiry.Question.SERVING, other);
+                }
+            }
+            Placement served = ask(Inquiry.Question.SERVING, named);
+            // If the user sets a new port or other target, discard the one set by an earlier "scrimp deploy". Do this
+            // last, because it cannot be undone.
+            List<String> ofDeploy = change.setsTarget()
+                    ? deploys.returnToDefinition(named.name()).join()
+                    : List.of();
+            return withNotes(
+                    ofDeploy.isEmpty() ? served : ask(Inquiry.Question.SERVING, named),
+                    named.name(),
+                    Stream.concat(notes.stream(), ofDeploy.stream()).toList());
+        } catch (RefusedException e) {
+            if (changes) {
+                save(change.before(), change.name());
+            }
+            throw e;
+        }
+    }
+
+    private void save(ApplicationFile file, String name) throws RefusedException {
+        try {
+            files.save(file, name);
+        } catch (IOException e) {
+            throw new RefusedException("the running process cannot change " + file.path() + " (" + IoErrorText.text(e)
+                    + "); change the file yourself");
+        }
+    }
+
+    private Optional<String> fault(LocalTarget target) {
+        Path path = target instanceof LocalTarget.Directory directory
+                ? directory.dir()
+                : ((LocalTarget.UnixSocket) target).path();
+        boolean usable = Files.isDirectory(path)
+                ? Files.isExecutable(path)
+                : Files.isRegularFile(path) && Files.isReadable(path);
+        if (target instanceof LocalTarget.Directory && !usable) {
+            return Optional.of(target.label() + " is not a directory or file that the running process can open; "
+                    + (HiddenHomes.contain(path)
+                            ? "this service cannot see home directories, so move the directory elsewhere,"
+                                    + " such as to /srv"
+                            : Installation.CURRENT.directoryAdvice(path)));
+        }
+        return exposure(path);
+    }
+
+    /**
+     * Returns an error message if serving {@code path} would expose the state directory, which contains the secret, the
+     * keys and the command socket.
+     */
+    public Optional<String> exposure(Path path) {
+        return state.filter(own -> AllowedDirs.of(List.of(own)).contains(path)
+                        || AllowedDirs.of(List.of(path)).contains(own))
+                .map(own ->
+                        "serving " + path + " would expose the state directory " + own + "; choose another directory");
+    }
+
+    private Placement withNotes(Placement served, String name, List<String> further) {
+        List<String> notes = new ArrayList<>(served.notes());
+        notes.addAll(further);
+        announcer.awaitProbe();
+
+        announcer.drains().reports().drainReminder(name).ifPresent(notes::add);
+        return new Placement(served.number(), served.state(), served.urls(), notes, served.localHttps());
+    }
+
+    /** Asks a load balancer whether clients can use an application. The notes say what is wrong or was not verified. */
+    public synchronized Placement examine(String name) throws RefusedException {
+
+        List<String> faults =
+                announcer.unusableTargets(name).stream().map(Problem::details).toList();
+        Placement answer = ask(new Inquiry(++lastNumber, Inquiry.Question.CHECKING, name, ""));
+        // A load balancer cannot test what is behind a tunnel or a socket.
+        return faults.isEmpty() || answer.state() == Placement.State.FAULTY
+                ? answer
+                : new Placement(answer.number(), Placement.State.FAULTY, List.of(), faults);
+    }
+
+    synchronized Placement ask(Inquiry.Question question, Application definition) throws RefusedException {
+        return ask(new Inquiry(
+                ++lastNumber,
+                question,
+                definition.name(),
+                AnnouncementCodec.encode(new Announcement(0, null, List.of(inquired(definition))))
+                        .text()));
+    }
+
+    private Application inquired(Application definition) {
+        if (containers.filter(watcher -> watcher.isDown(definition)).isPresent()) {
+            return definition.withPort(Application.NO_PORT);
+        }
+        // The load balancer checks an inquiry only for conflicts between routes and listening ports, so a dummy
+        // endpoint address will do. The real one may not be known yet, for example if its host name has not been
+        // resolved.
+
+        return definition.endpoint() == null && Objects.equals(definition.listenPort(), definition.applicationPort())
+                ? definition
+                : definition.at(1, null);
+    }
+
+    /** Repeats an inquiry until it is answered or times out. A {@code SERVING} inquiry also waits for the routes. */
+    private Placement ask(Inquiry inquiry) throws RefusedException {
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        boolean answered = false;
+        answers.clear();
+        for (int round = 1; System.nanoTime() - end < 0; round++) {
+            inquire(inquiry, round);
+            long next = System.nanoTime() + ASK_AGAIN.after(round).toNanos();
+            for (Placement answer = poll(next); answer != null; answer = poll(next)) {
+                if (answer.number() != inquiry.number()) {
+                    continue;
+                }
+                if (answer.state() == Placement.State.REFUSED) {
+                    throw new RefusedException(String.join(" ", answer.notes()));
+                }
+                if (answer.state() != Placement.State.FREE || inquiry.question() != Inquiry.Question.SERVING) {
+                    return answer;
+                }
+                answered = true;
+            }
+        }
+        throw new RefusedException(
+                answered
+                        ? "the load balancer does not serve it: "
+                                + announcer.problems(inquiry.subject()).stream()
+                                        .findFirst()
+                                        .orElse("check 'scrimp status' for the reason")
+                        : NO_ANSWER);
+    }
+
+    /**
+     * Sends an inquiry to one load balancer. If this process is a load balancer, it asks itself.
+     *
+     * @param round the attempt number, which a backend uses to rotate through the load balancers
+     */
+    private void inquire(Inquiry inquiry, int round) {
+        cluster.get().ifPresent(joined -> {
+            ClusterView view = joined.view();
+            List<Member> asked = view.self().role() == Role.LOAD_BALANCER ? List.of(view.self()) : view.loadBalancers();
+            if (!asked.isEmpty()) {
+                joined.inquire(asked.get(round % asked.size()).id(), inquiry);
+            }
+        });
+    }
+
+    private @Nullable Placement poll(long untilNanos) throws RefusedException {
+        try {
+            return answers.poll(untilNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new RefusedException("this process is shutting down");
+        }
+    }
+
+    /**
+     * Removes an application from its file, or else makes the load balancers drop its absent definitions. Routes that were
+     * protected stay closed.
+     *
+     * @return one-line notes for the user, or empty if there was nothing to remove
+     */
+    public synchronized Optional<List<String>> remove(String name) throws RefusedException {
+        Optional<ApplicationFile> home = file(name);
+        if (home.isEmpty()) {
+            Placement answer = askAll(Inquiry.Question.REMOVING, name);
+            if (answer.state() != Placement.State.RELEASED && !answer.notes().isEmpty()) {
+                throw new RefusedException("it is already gone. " + String.join("; ", answer.notes()));
+            }
+            return Optional.of(answer.notes()).filter(notes -> answer.state() == Placement.State.RELEASED);
+        }
+        ApplicationFile before = valid(home.get(), name);
+        try {
+            save(before.without(name), name);
+        } catch (UneditableException e) {
+            throw uneditable(name, e);
+        }
+        return Optional.of(finishRemoval(name));
+    }
+
+    /** Tells the load balancers that a definition was deleted on purpose, unless this process has another definition. */
+    synchronized List<String> finishRemoval(String name) {
+        Optional<ValueOrigin> other = announcer.origin(name);
+        if (other.isPresent()) {
+            return List.of(name + " is still defined in " + other.get());
+        }
+        try {
+            return askAll(Inquiry.Question.REMOVING, name).notes();
+        } catch (RefusedException e) {
+            return List.of(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /**
+     * Reopens the closed routes of a host or a URL.
+     *
+     * @param dryRun whether only to tell what would happen
+     * @return one line for each route, which says what becomes public
+     */
+    public synchronized List<String> reopen(String hostOrUrl, boolean dryRun) throws RefusedException {
+        return askAll(dryRun ? Inquiry.Question.CLOSED : Inquiry.Question.REOPENING, hostOrUrl)
+                .notes();
+    }
+
+    /**
+     * Asks every load balancer. One that heard of a change only from a peer might still have the definition,
+     * and would guard its routes again.
+     */
+    private Placement askAll(Inquiry.Question question, String subject) throws RefusedException {
+        long end = System.nanoTime() + PATIENCE.toNanos();
+        Map<String, Long> numbers = new HashMap<>();
+        Map<Long, Placement> received = new HashMap<>();
+        answers.clear();
+        for (int round = 1; System.nanoTime() - end < 0; round++) {
+            Set<Long> awaited = new HashSet<>();
+            for (Member balancer :
+                    cluster.get().map(joined -> joined.view().loadBalancers()).orElse(List.of())) {
+                long number = numbers.computeIfAbsent(balancer.id(), id -> ++lastNumber);
+                if (!received.containsKey(number)) {
+                    awaited.add(number);
+                    var inquiry = new Inquiry(number, question, subject, "");
+                    cluster.get().ifPresent(joined -> joined.inquire(balancer.id(), inquiry));
+                }
+            }
+            if (awaited.isEmpty() && !received.isEmpty()) {
+                break;
+            }
+            received.putAll(collect(awaited, ASK_AGAIN.after(round)));
+        }
+        return received.values().stream()
+                .max(Comparator.comparing((Placement answer) -> answer.state() == Placement.State.RELEASED)
+                        .thenComparing(answer -> answer.notes().size()))
+                .orElseThrow(() -> new RefusedException(NO_ANSWER));
+    }
+
+    /** Returns the first answer to each of the numbered inquiries that is answered in time. */
+    private Map<Long, Placement> collect(Set<Long> numbers, Duration limit) throws RefusedException {
+        long end = System.nanoTime() + limit.toNanos();
+        Map<Long, Placement> received = new HashMap<>();
+        for (Placement answer = poll(end); answer != null; answer = poll(end)) {
+            if (!numbers.contains(answer.number())) {
+                continue;
+            }
+            if (answer.state() == Placement.State.REFUSED) {
+                throw new RefusedException(String.join(" ", answer.notes()));
+            }
+            received.putIfAbsent(answer.number(), answer);
+            if (received.size() == numbers.size()) {
+                break;
+            }
+        }
+        return received;
+    }
+}

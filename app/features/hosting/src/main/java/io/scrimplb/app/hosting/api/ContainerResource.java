@@ -1,0 +1,50 @@
+package io.scrimplb.app.hosting.api;
+
+import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.hosting.containers.ContainerWatcher;
+import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.model.application.Application;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Lists the running containers of this machine, so that the console can offer them for publishing. Thread-safe. */
+record ContainerResource(Optional<ContainerWatcher> watcher, ApplicationChanges changes) implements Resource.Handler {
+    /** @param ports the TCP ports that the container exposes
+     * @param applications the applications that already lead to it */
+    record Running(String name, List<Integer> ports, List<String> applications) {}
+
+    /** @param watched whether Docker support is on */
+    record Listing(boolean watched, List<Running> containers) {}
+
+    Resource resource() {
+        return new Resource("GET", "/api/v1/containers", Access.OPERATE, this);
+    }
+
+    @Override
+    public Reply answer(AdminRequest request) {
+        if (!request.caller().ownsProcess()) {
+            return LocalApplicationResources.FORBIDDEN;
+        }
+        Map<String, List<String>> applications = changes.defined().values().stream()
+                .flatMap(defined -> defined.endpoints().stream())
+                .filter(Application::hasContainerAddress)
+                .collect(Collectors.groupingBy(
+                        Application::endpointName, Collectors.mapping(Application::name, Collectors.toList())));
+        List<Running> running = watcher.map(ContainerWatcher::otherContainers).orElse(List.of()).stream()
+                .filter(container -> container.state() != Container.State.STOPPED)
+                .sorted(Comparator.comparing(Container::name))
+                .map(container -> new Running(
+                        container.name(),
+                        List.copyOf(container.exposed()),
+                        applications.getOrDefault(container.name(), List.of())))
+                .toList();
+        return Reply.jsonLine(200, new Listing(watcher.isPresent(), running));
+    }
+}

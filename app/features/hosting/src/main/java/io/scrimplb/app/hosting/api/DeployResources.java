@@ -1,0 +1,203 @@
+package io.scrimplb.app.hosting.api;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.hosting.deploy.DeployRefused;
+import io.scrimplb.app.hosting.deploy.DeployRequest;
+import io.scrimplb.app.hosting.deploy.DeployStatus;
+import io.scrimplb.app.hosting.deploy.Deploys;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Caller;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.api.Decision;
+import io.scrimplb.app.platform.config.application.ApplicationTarget;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.schema.BadValueException;
+import io.scrimplb.app.model.schema.ScalarTypes;
+import io.scrimplb.app.model.schema.ValueType.ScalarType;
+import io.scrimplb.io.Json;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/** {@code /api/v1/deploys}: deploys the applications of this machine. Thread-safe. */
+public record DeployResources(Deploys deploys, ApplicationChanges changes) {
+    public static final String DEPLOYS = "/api/v1/deploys";
+
+    /**
+     * Maximum time that an API request waits for the result of a deploy operation. It is shorter than the CLI's request
+     * timeout, so that the CLI gets a response before it gives up.
+     */
+    private static final long WAIT_SECONDS = 15;
+
+    private static final Set<String> FIELDS =
+            Set.of("to", "version", "canary", "timeout", "drain-timeout", "wait-for-streams", "restart-containers");
+
+    /** The allowed range for the timeout of a deploy step. */
+    public static final ScalarType<Duration> LIMIT = ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1));
+
+    /**
+     * The response to {@code GET /api/v1/deploys}.
+     *
+     * @param applications names of the applications that can be deployed here
+     * @param running names of the applications with a deploy in progress
+     */
+    public record Listing(SortedSet<String> applications, SortedSet<String> running) {}
+
+    public List<Resource> resources() {
+        return List.of(
+                new Resource("GET", DEPLOYS, Access.READ, request -> applications()),
+                new Resource("POST", DEPLOYS + "/{name}", Access.OPERATE, this::begin),
+                new Resource("POST", DEPLOYS + "/{name}/renew", Access.OPERATE, this::renew),
+                new Resource("POST", DEPLOYS + "/{name}/promote", Access.OPERATE, request -> decide(request, true)),
+                new Resource("POST", DEPLOYS + "/{name}/roll-back", Access.OPERATE, request -> decide(request, false)));
+    }
+
+    private Reply applications() {
+        return ok(new Listing(new TreeSet<>(deploys.applications()), new TreeSet<>(deploys.deploying())));
+    }
+
+    private Reply begin(AdminRequest request) throws IOException {
+        JsonNode body;
+        DeployRequest wanted;
+        try {
+            body = Json.parse(request.body());
+            wanted = read(body);
+        } catch (JsonProcessingException notJson) {
+            return Reply.text(400, "the body is not JSON");
+        } catch (BadValueException bad) {
+            return Reply.text(400, bad.reason());
+        } catch (IllegalArgumentException bad) {
+            return Reply.text(400, String.valueOf(bad.getMessage()));
+        }
+        Optional<Reply> refusal = wanted.target().flatMap(target -> refusal(request.caller(), target));
+        if (refusal.isPresent()) {
+            return refusal.get();
+        }
+        if (body.path("restart-containers").asBoolean()) {
+            return answer(deploys.restartContainers(request.variable("name"), wanted), DeployResources::ok);
+        }
+        return answer(deploys.begin(request.variable("name"), wanted), DeployResources::ok);
+    }
+
+    /**
+     * Returns an error response if the caller may not deploy to this target. A deploy exposes a port or directory to
+     * clients, so it needs the same permissions as {@code scrimp add}.
+     */
+    private Optional<Reply> refusal(Caller caller, String target) {
+        if (ApplicationTarget.isOnDisk(target) && !caller.isAtSocket()) {
+            return Optional.of(Reply.text(
+                    403,
+                    "a directory or socket can be specified only on the machine itself; run 'scrimp"
+                            + " deploy' there, " + Installation.CURRENT.withAccess()));
+        }
+        if (!caller.ownsProcess()) {
+            return Optional.of(Reply.text(
+                    403,
+                    "only root and the user that runs this process may set a new target; run the"
+                            + " command as one of those users on the application's machine, or send the admin-token"));
+        }
+        return ApplicationTarget.path(target).flatMap(changes::exposure).map(why -> Reply.text(409, why));
+    }
+
+    private static DeployRequest read(JsonNode body) throws BadValueException {
+        if (!body.isObject() || !body.properties().stream().allMatch(field -> FIELDS.contains(field.getKey()))) {
+            throw new BadValueException(
+                    "the body must be an object with only these fields: " + String.join(", ", new TreeSet<>(FIELDS)));
+        }
+        if (!body.has("to") && (body.has("version") || body.has("canary"))) {
+            throw new BadValueException("'version' and 'canary' require 'to'");
+        }
+        return new DeployRequest(
+                Optional.ofNullable(body.get("to")).map(to -> ApplicationTarget.parse(to.asText())),
+                value(body, "version", ScalarTypes.VERSION),
+                value(body, "canary", ScalarTypes.PERCENT).map(OptionalInt::of).orElse(OptionalInt.empty()),
+                value(body, "timeout", LIMIT).orElse(DeployRequest.TIMEOUT),
+                value(body, "drain-timeout", LIMIT).orElse(DeployRequest.DRAIN_TIMEOUT),
+                body.path("wait-for-streams").asBoolean());
+    }
+
+    private static <T> Optional<T> value(JsonNode body, String field, ScalarType<T> type) throws BadValueException {
+        try {
+            return body.has(field) ? Optional.of(type.parse(body.path(field).asText())) : Optional.empty();
+        } catch (BadValueException bad) {
+            throw new BadValueException(field + " " + bad.reason());
+        }
+    }
+
+    private Reply renew(AdminRequest request) throws IOException {
+        String named = request.parameter("signal").orElse("alive");
+        Optional<Deploys.Signal> signal = Arrays.stream(Deploys.Signal.values())
+                .filter(candidate -> candidate.name().equalsIgnoreCase(named))
+                .findFirst();
+        Optional<String> id = request.parameter("id");
+        if (signal.isEmpty() || id.isEmpty()) {
+            return Reply.text(
+                    400,
+                    "'id' must identify the deploy, and 'signal' must be 'alive', 'succeeded', 'failed'"
+                            + " or 'aborted'");
+        }
+        return answer(deploys.renew(request.variable("name"), id.get(), signal.get()), DeployResources::ok);
+    }
+
+    private static Reply ok(Object answer) {
+        return Reply.json(200, answer);
+    }
+
+    private Reply decide(AdminRequest request, boolean promote) throws IOException {
+        String dryRun = request.parameter("dry-run").orElse("false");
+        if (!Set.of("version", "dry-run").containsAll(request.query().keySet())
+                || !Set.of("true", "false").contains(dryRun)) {
+            return Reply.text(400, "the only parameters are 'version' and 'dry-run=true'");
+        }
+        return answer(
+                deploys.decide(
+                        request.variable("name"), promote, request.parameter("version"), Boolean.parseBoolean(dryRun)),
+                this::decided);
+    }
+
+    private Reply decided(DeployStatus status) {
+        String result = status.lines().get(status.lines().size() - 1);
+        return status.state() == DeployStatus.State.FAILED
+                ? Reply.text(409, result)
+                : ok(new Decision(result, status.warnings()));
+    }
+
+    private static Reply answer(CompletableFuture<DeployStatus> result, Function<DeployStatus, Reply> reply)
+            throws IOException {
+        try {
+            return reply.apply(result.get(WAIT_SECONDS, TimeUnit.SECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof DeployRefused refused) {
+                return Reply.text(refused.isUnknown() ? 404 : 409, String.valueOf(refused.getMessage()));
+            }
+            if (e.getCause() instanceof RejectedExecutionException) {
+                return Reply.text(503, "this process is shutting down; try again");
+            }
+            throw new IOException(e);
+        } catch (TimeoutException e) {
+            return Reply.text(
+                    504,
+                    "the operation is still running after " + WAIT_SECONDS
+                            + " s; do not stop any version until 'scrimp status' shows the result");
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return Reply.text(503, "this process is shutting down; try again");
+        }
+    }
+}

@@ -1,0 +1,53 @@
+package io.scrimplb.app.hosting.api;
+
+import io.scrimplb.app.hosting.announce.ApplicationChanges;
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.model.problem.QuotedText;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reopens routes that are closed because their protection is gone, or tells what that would do. Thread-safe. */
+public record ReopenResource(ApplicationChanges changes) implements Resource.Handler {
+
+    public static final String PATH = "/api/v1/reopenings";
+
+    private static final Logger log = LoggerFactory.getLogger(ReopenResource.class);
+
+    /** Maximum length of a host or URL. */
+    private static final int MAX_CHARS = 2_048;
+
+    /** @param route a host, for all its closed routes, or the URL of one route */
+    public record Request(String route) {}
+
+    /** @param effects one line for each route, which says what becomes public */
+    public record Reopened(List<String> effects) {}
+
+    Resource resource() {
+        return new Resource("POST", PATH, Access.OPERATE, this);
+    }
+
+    @Override
+    public Reply answer(AdminRequest request) throws RequestRefusedException {
+        if (!request.caller().ownsProcess()) {
+            return LocalApplicationResources.FORBIDDEN;
+        }
+        String route = request.exactJson(Request.class).route();
+        try {
+            List<String> effects = route.length() > MAX_CHARS ? List.of() : changes.reopen(route, request.isDryRun());
+            if (effects.isEmpty()) {
+                return Reply.text(409, "there is no such closed route; 'scrimp status' on a load balancer lists them");
+            }
+            if (!request.isDryRun()) {
+                log.info("{} has reopened {}", request.caller().name(), QuotedText.line(route));
+            }
+            return Reply.jsonLine(200, new Reopened(effects));
+        } catch (ApplicationChanges.RefusedException e) {
+            return Reply.text(409, String.valueOf(e.getMessage()));
+        }
+    }
+}

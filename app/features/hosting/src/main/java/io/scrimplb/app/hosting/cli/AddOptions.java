@@ -1,0 +1,213 @@
+package io.scrimplb.app.hosting.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.BooleanNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.scrimplb.app.platform.cli.CommandContext;
+import io.scrimplb.app.platform.cli.CommandFailure;
+import io.scrimplb.app.platform.cli.CommandSpecs;
+import io.scrimplb.app.platform.cli.ExitCode;
+import io.scrimplb.app.platform.cli.PasswordPrompt;
+import io.scrimplb.app.platform.config.application.ApplicationFlag;
+import io.scrimplb.app.platform.config.settings.EverydayAccess;
+import io.scrimplb.app.platform.config.settings.EverydayKey;
+import io.scrimplb.app.platform.config.settings.FilterSchema;
+import io.scrimplb.app.model.application.PathText;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.schema.ValueType.ListType;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** Defines the {@code scrimp add} options for common settings and translates them to application keys. */
+final class AddOptions {
+
+    private static final String FILES = "files";
+    private static final List<String> TARGETS = List.of("port", "application-port", "address", "addresses", FILES);
+
+    /**
+     * The php-fpm socket paths on Debian, Fedora and Arch Linux. The Debian path is a symlink to the socket of the
+     * installed version.
+     */
+    private static final List<String> PHP_SOCKETS =
+            List.of("/run/php/php-fpm.sock", "/run/php-fpm/www.sock", "/run/php-fpm/php-fpm.sock");
+
+    private final CommandContext context;
+    private final Supplier<Optional<String>> container;
+    private final Map<String, Supplier<List<String>>> everyday = new HashMap<>();
+    private final BooleanSupplier compress;
+    private final Supplier<List<String>> unset;
+    private final BooleanSupplier spa;
+    private final BooleanSupplier php;
+
+    /** Adds the options to the command. */
+    AddOptions(CommandSpec spec, CommandContext context) {
+        this.context = context;
+        spec.usageMessage().abbreviateSynopsis(true);
+        container = CommandSpecs.option(spec, "NAME", "Uses the port inside this container", "--container");
+        FilterSchema.EVERYDAY.forEach(key -> everyday.put(key.name(), option(spec, key)));
+        compress = CommandSpecs.flag(spec, "Compresses responses with zstd or gzip", "--compress");
+        spa = CommandSpecs.flag(spec, "Serves a single-page application from /index.html", "--spa");
+        php = CommandSpecs.flag(spec, "Runs the directory's scripts with php-fpm", "--php");
+        unset = repeatable(spec, "--unset", "KEY", "Removes a key, such as password");
+    }
+
+    private static Supplier<List<String>> option(CommandSpec spec, EverydayKey key) {
+        String name = "--" + key.name();
+        EverydayKey.Flag flag = key.flag();
+        if (key.key().type() instanceof ListType<?>) {
+            return repeatable(spec, name, flag.argument(), flag.help());
+        }
+        if (flag.argument().isEmpty()) {
+            BooleanSupplier given = CommandSpecs.flag(spec, flag.help(), name);
+            return () -> given.getAsBoolean() ? List.of("true") : List.of();
+        }
+        Supplier<Optional<String>> value = CommandSpecs.option(spec, flag.argument(), flag.help(), name);
+        return () -> value.get().stream().toList();
+    }
+
+    private static Supplier<List<String>> repeatable(CommandSpec spec, String name, String label, String description) {
+        return CommandSpecs.repeatable(spec, label, description + ". Repeatable", text -> text, name);
+    }
+
+    /** Returns the values of the flag of an everyday key. */
+    private List<String> given(String key) {
+        return Objects.requireNonNull(everyday.get(key)).get();
+    }
+
+    boolean changesAccess() {
+        return EverydayAccess.KEYS.stream()
+                .anyMatch(key -> !given(key).isEmpty() || unset.get().contains(key));
+    }
+
+    /** Returns the options that {@link #changesAccess change access}, for a shell. */
+    String accessOptions() {
+        StringBuilder text = new StringBuilder();
+        unset.get().forEach(key -> text.append(" --unset ").append(QuotedText.forShell(key)));
+        for (String key : EverydayAccess.KEYS) {
+            given(key).forEach(value -> text.append(" --" + key + " " + QuotedText.forShell(value)));
+        }
+        return text.toString();
+    }
+
+    boolean redirects() {
+        return !given("redirect").isEmpty();
+    }
+
+    /**
+     * Applies the options to an application's keys. May prompt for passwords.
+     *
+     * @param present the application's current settings; a missing node for a new application
+     * @throws CommandFailure if an option is malformed, or does not fit the application
+     */
+    KeyChanges apply(ApplicationFlag flag, JsonNode present) throws IOException {
+
+        KeyChanges keys = new KeyChanges(present);
+        for (String key : unset.get()) {
+            if (!keys.unset(key)) {
+                throw usage(flag.name() + " has no key " + QuotedText.quote(key)
+                        + "; to see its keys and filters, run: scrimp edit " + flag.name());
+            }
+        }
+        if (spa.getAsBoolean() || php.getAsBoolean()) {
+            keys.set(FILES, files(flag, keys.get(FILES)));
+        }
+        if (!flag.target().isEmpty() && !redirects() && TARGETS.stream().noneMatch(present::has)) {
+            // A redirect would keep answering all requests, and none would reach the new target.
+            keys.removeResponse();
+        }
+        container.get().ifPresent(name -> keys.set("container", TextNode.valueOf(name)));
+        applyEverydayFlags(keys);
+        return keys;
+    }
+
+    /** Describes each list to which the options have added, after {@link #apply}. */
+    List<String> resultingLists(KeyChanges keys) {
+        return FilterSchema.EVERYDAY.stream()
+                .filter(list -> list.key().type() instanceof ListType<?>
+                        && !given(list.name()).isEmpty())
+                .map(list -> list.name() + " now lists " + String.join(", ", keys.entries(list.name())))
+                .sorted()
+                .toList();
+    }
+
+    private void applyEverydayFlags(KeyChanges keys) throws IOException {
+        for (EverydayKey key : FilterSchema.EVERYDAY) {
+            if (key.isFilterKey() && !given(key.name()).isEmpty()) {
+                keys.setFilterKey(key, given(key.name()));
+            }
+        }
+        for (String header : given("header")) {
+            String[] parts = header.split(":", 2);
+            if (parts.length < 2) {
+                throw usage("--header needs 'NAME: VALUE', not " + QuotedText.quote(header));
+            }
+            keys.setHeader(parts[0].strip(), parts[1].strip());
+        }
+        if (!given("strip-prefix").isEmpty()) {
+            keys.setStripPrefix();
+        }
+        if (compress.getAsBoolean()) {
+            keys.set("compress", BooleanNode.TRUE);
+        }
+        given("redirect").forEach(keys::setRedirect);
+        given("login").forEach(keys::setLogin);
+        // Prompt for passwords last, so that errors in other options are reported before the user types anything.
+        for (String user : given("password")) {
+            if (user.contains(":")) {
+                throw usage("--password takes only the name of the user; you will be prompted for the password");
+            }
+            keys.setPassword(user, new PasswordPrompt(context).hash("Password for " + QuotedText.line(user) + ": "));
+        }
+    }
+
+    private ObjectNode files(ApplicationFlag flag, JsonNode present) {
+        ObjectNode files = present.isObject() ? present.deepCopy() : JsonNodeFactory.instance.objectNode();
+        String directory = flag.target().isEmpty() ? present.path("dir").asText(present.asText()) : flag.target();
+        if (!directory.startsWith("/")) {
+            throw usage(
+                    "--spa and --php need a directory as the target, as in " + flag.name() + "=/srv/" + flag.name());
+        }
+        files.put("dir", directory);
+        if (spa.getAsBoolean()) {
+            files.put("spa", true).remove("fallback");
+        } else if (!files.has("fallback")
+                && !files.path("spa").asBoolean()
+                && Files.exists(PathText.parse(directory).resolve("index.php"))) {
+            files.put("fallback", "/index.php");
+        }
+        if (php.getAsBoolean() && !files.has("php")) {
+            files.put("php", "unix:" + phpSocket());
+        }
+        if (php.getAsBoolean() && !files.has("no-scripts-in")) {
+            // Do not run scripts that visitors have uploaded. WordPress and many other applications store such files in
+            // directories named "uploads".
+            files.putArray("no-scripts-in").add("uploads");
+        }
+        return files;
+    }
+
+    private static String phpSocket() {
+        return PHP_SOCKETS.stream()
+                .filter(socket -> Files.exists(Path.of(socket)))
+                .findFirst()
+                .orElseThrow(() -> new CommandFailure("php-fpm has no socket at " + PHP_SOCKETS.get(0)
+                        + "; install and start php-fpm. If its socket is elsewhere, leave out --php and set"
+                        + " files.php with 'scrimp"
+                        + " edit'"));
+    }
+
+    private static CommandFailure usage(String message) {
+        return new CommandFailure(ExitCode.USAGE, message);
+    }
+}

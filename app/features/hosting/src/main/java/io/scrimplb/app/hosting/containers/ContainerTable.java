@@ -1,0 +1,622 @@
+package io.scrimplb.app.hosting.containers;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.hosting.catalogue.HostingProblem;
+import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.containers.ContainerLabels.Labelled;
+import io.scrimplb.app.hosting.containers.ContainerNetworks.NetworkPath;
+import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
+import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.hosting.containers.engine.Container.State;
+import io.scrimplb.app.hosting.containers.engine.Image;
+import io.scrimplb.app.platform.config.settings.ContainerDefaults;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
+import io.scrimplb.membership.AddressText;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks Docker or Podman containers and derives applications from them. Performs no I/O and reads no clock. Not
+ * thread-safe.
+ *
+ * <p>Only <em>ready</em> containers become endpoints. A container is ready if it is running and not stopping.
+ * A TCP container must also have accepted a connection. Any other container is reported without a port. The load
+ * balancers decide between containers that have the same name or route, and prefer those that pass their health check.
+ */
+final class ContainerTable {
+    /** The precision of the time limits below. */
+    static final Duration TICK = Duration.ofSeconds(1);
+
+    /** How long a deleted container is still reported, unless its service has another container. */
+    static final Duration REPLACEMENT = Duration.ofSeconds(30);
+
+    /**
+     * How long to wait for a container to exit after a stop signal. After that, the container is assumed to have
+     * ignored the signal.
+     */
+    static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
+
+    /** How long a container may fail to accept connections, or to pass its first health check, before a problem is reported. */
+    static final Duration SILENT = Duration.ofSeconds(5);
+
+    /**
+     * Identifies a port during one run of a container. After a restart, the container has a new start time, so the old
+     * and new {@code Port} are not equal.
+     */
+    record Port(Container container, int number, boolean udp) {}
+
+    /**
+     * The applications and problems found among the containers.
+     *
+     * @param applications the definitions of the newest container first, and those of deleted containers last
+     * @param containers maps an application's name to the IDs of the containers to stop when it is idle
+     */
+    record Result(List<Application> applications, List<Problem> problems, Map<String, List<String>> containers) {
+        static final Result NONE = new Result(List.of(), List.of(), Map.of());
+    }
+
+    /** The address of a ready container, and whether the container passes its health check or has none. */
+    record Place(NetworkPath networkPath, boolean healthy) {
+        Application applyTo(Application definition, NamedEndpoint endpoint) {
+            return networkPath.applyTo(definition, endpoint.withUnhealthy(!healthy));
+        }
+    }
+
+    private static final class Entry {
+        private Container container;
+        private Image image;
+        private ContainerLabels labels = ContainerLabels.NONE;
+
+        /**
+         * The Traefik middlewares that this container uses and other containers define. If a definition changes, this
+         * container's labels must be translated again.
+         */
+        private Shared shared = Shared.NONE;
+
+        /** When the container entered its current state. */
+        private Instant since;
+
+        /** When the container received a stop signal, or null if it has not. */
+        private @Nullable Instant signalled;
+
+        /** Whether the container has exited or been paused since it was last inspected. */
+        private boolean outdated;
+
+        private final Map<Integer, NetworkPath> networkPaths = new HashMap<>();
+
+        /** The keys of {@link #networkPaths} that are UDP ports. */
+        private final Set<Integer> udpPorts = new HashSet<>();
+
+        /** The addresses that were tried without success, keyed by container port. */
+        private final Map<Integer, List<NetworkPath>> tried = new HashMap<>();
+
+        Entry(Container container, Image image, Instant since) {
+            this.image = image;
+            this.container = container;
+            this.since = since;
+        }
+
+        boolean isUp() {
+            return container.state() != State.STOPPED && signalled == null && !outdated;
+        }
+
+        /** Returns the container's address, or empty if it is not ready for requests. */
+        Optional<Place> placeOf(int port) {
+            return Optional.ofNullable(networkPaths.get(port))
+                    .filter(networkPath -> isUp())
+                    .map(networkPath -> new Place(networkPath, container.state() == State.RUNNING));
+        }
+
+        boolean maySleep() {
+            return labels.applications().stream()
+                    .anyMatch(application -> application.config().sleep().isPresent());
+        }
+
+        void forgetPaths() {
+            networkPaths.clear();
+            tried.clear();
+        }
+    }
+
+    /** @param since when the container was deleted, or when the engine was last unreachable */
+    private record Deleted(Container container, ContainerLabels labels, Instant since) {}
+
+    private static final Comparator<Entry> OLDEST_FIRST = Comparator.comparing(
+                    (Entry entry) -> entry.container.created())
+            .thenComparing(entry -> entry.container.name());
+
+    private final DockerConfig config;
+    private final TraefikConfirmation confirmation;
+    private final TraefikDefinitions middlewares = new TraefikDefinitions();
+    private final Map<String, Entry> entries = new HashMap<>();
+    private final List<Deleted> deleted = new ArrayList<>();
+
+    /** The applications that had a ready container in the last result. */
+    private Set<String> ready = Set.of();
+
+    private Optional<String> ownNetwork = Optional.empty();
+
+    /** When each application lost its last ready container, if that was less than {@link #REPLACEMENT} ago. */
+    private final Map<String, Instant> interruptions = new HashMap<>();
+
+    private Set<ContainerTarget> targets = Set.of();
+
+    ContainerTable(DockerConfig config, TraefikConfirmation confirmation) {
+        this.config = config;
+        this.confirmation = confirmation;
+    }
+
+    /**
+     * Returns the cached description of a container's image, or empty if the image has not been inspected successfully.
+     */
+    Optional<Image> imageOf(Container container) {
+        return Optional.ofNullable(entries.get(container.id()))
+                .filter(entry -> entry.container.image().equals(container.image()) && !entry.labels.isEmpty())
+                .map(entry -> entry.image)
+                .filter(image -> image.failure().isEmpty());
+    }
+
+    /** Returns the IDs of the containers that are not served because their images could not be inspected. */
+    List<String> withUnknownImages() {
+        return entries.values().stream()
+                .filter(entry -> entry.image.failure().isPresent())
+                .map(entry -> entry.container.id())
+                .toList();
+    }
+
+    /** Stores the latest state that the engine has reported for a container. */
+    void put(Container container, Image image, Instant now) {
+        boolean isNew = !entries.containsKey(container.id());
+        Entry entry = entries.computeIfAbsent(container.id(), id -> new Entry(container, image, now));
+        Container before = entry.container;
+        entry.container = container;
+        entry.outdated = false;
+        if (isNew
+                || !before.name().equals(container.name())
+                || !before.exposed().equals(container.exposed())
+                || !before.exposedUdp().equals(container.exposedUdp())
+                || !before.labels().equals(container.labels())
+                || !entry.image.equals(image)) {
+            entry.image = image;
+            readLabels(entry);
+            if (config.readsTraefik() && middlewares.put(InheritedLabels.own(container, image))) {
+                followMiddlewares();
+            }
+        }
+        boolean sameRun = before.started().equals(container.started());
+        if (!sameRun || before.state() != container.state()) {
+            entry.since = now;
+        }
+        if (!sameRun || container.state() == State.STOPPED) {
+            entry.signalled = null;
+        }
+        // Forget the container's addresses if it has restarted, stopped, left a network or changed its published ports.
+        // Joining another network leaves them valid.
+        if (!sameRun
+                || container.state() == State.STOPPED
+                || !container
+                        .networking()
+                        .networks()
+                        .containsAll(before.networking().networks())
+                || !container
+                        .networking()
+                        .published()
+                        .equals(before.networking().published())
+                || !container
+                        .networking()
+                        .publishedUdp()
+                        .equals(before.networking().publishedUdp())) {
+            entry.forgetPaths();
+        }
+    }
+
+    void remove(String id, Instant now) {
+        Entry removed = entries.remove(id);
+        if (removed != null && !checked(removed).applications().isEmpty()) {
+            deleted.add(new Deleted(removed.container, removed.labels, now));
+        }
+        if (middlewares.remove(id)) {
+            followMiddlewares();
+        }
+    }
+
+    private void readLabels(Entry entry) {
+        entry.shared = config.readsTraefik() ? middlewares.usedBy(entry.container) : Shared.NONE;
+        entry.labels = InheritedLabels.read(entry.container, entry.image, config, entry.shared);
+    }
+
+    /** Returns a container's labels, refused if Traefik would route their requests differently. */
+    private ContainerLabels checkedForConflicts(Entry entry) {
+        if (entry.labels.routers().isEmpty() || entry.labels.applications().isEmpty()) {
+            return entry.labels;
+        }
+        return entries.values().stream()
+                .filter(other -> other.container.state() != State.STOPPED
+                        && other.image.failure().isEmpty())
+                .flatMap(other -> TraefikConflicts.between(entry.labels, other.labels).stream())
+                .min(Comparator.naturalOrder())
+                .map(reason -> entry.labels.refused(HostingProblem.CONTAINER_LABEL_UNSUPPORTED.of(
+                        arg("container", UntrustedText.printable(entry.container.name())), arg("reason", reason))))
+                .orElse(entry.labels);
+    }
+
+    /** Returns a container's labels, refused if they have a conflict or still need the operator's confirmation. */
+    private ContainerLabels checked(Entry entry) {
+        ContainerLabels labels = checkedForConflicts(entry);
+        if (!isUnconfirmed(entry) || labels.applications().isEmpty()) {
+            return labels;
+        }
+        String routes = labels.applications().stream().map(Labelled::exposure).collect(Collectors.joining(" and "));
+        return labels.refused(HostingProblem.CONTAINER_UNCONFIRMED.of(
+                arg("container", UntrustedText.printable(entry.container.name())), arg("routes", routes)));
+    }
+
+    private boolean isUnconfirmed(Entry entry) {
+        return entry.labels.fromTraefik() && !config.traefikConfirmed() && !confirmation.isGiven(config);
+    }
+
+    private void followMiddlewares() {
+        for (Entry entry : entries.values()) {
+            if (!entry.shared.equals(middlewares.usedBy(entry.container))) {
+                readLabels(entry);
+            }
+        }
+    }
+
+    /**
+     * Describes the routes that wait for the operator's confirmation, one line for each application, between warnings and notes
+     * on the differences from Traefik. The list is empty if there is nothing to confirm.
+     */
+    List<String> confirmationLines() {
+        Set<String> routes = new TreeSet<>();
+        Set<String> notes = new TreeSet<>();
+        for (Entry entry : entries.values().stream().filter(this::isUnconfirmed).toList()) {
+            String service = UntrustedText.printable(entry.labels.service());
+            List<Labelled> applications = checkedForConflicts(entry).applications();
+            if (applications.isEmpty()) {
+                notes.add("Note: " + service
+                        + " is not served, so its requests fail or reach another container; see 'scrimp status'");
+            }
+            for (Labelled application : applications) {
+                routes.add(service + ": " + application.exposure());
+                application
+                        .settings()
+                        .wildcards()
+                        .forEach(
+                                wildcard -> notes.add(
+                                        "Note: the hosts below " + wildcard
+                                                + " share one certificate, which needs acme.dns or a file; also list it in acme.wildcards"));
+                if (!application.config().paths().contains("/")) {
+                    notes.add("Note: unlike in Traefik, a prefix matches whole segments, so /api does not get /api2");
+                }
+            }
+        }
+        return routes.isEmpty()
+                ? List.of()
+                : Stream.of(constraintWarnings(), routes, notes)
+                        .flatMap(Set::stream)
+                        .toList();
+    }
+
+    /** Warns of each label that may set the public containers apart from those that wait for confirmation. */
+    private Set<String> constraintWarnings() {
+        return entries.values().stream()
+                .filter(entry -> config.constraint().isEmpty() && entry.labels.fromTraefik())
+                .flatMap(entry -> new TraefikLabels(entry.container).inventedLabels().stream())
+                .map(label -> ContainerWatcher.WARNING + "only some containers have the label " + QuotedText.line(label)
+                        + ", so the others may be private; " + TraefikAdvice.constraint(label))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /**
+     * Records that a container has received a signal. The engine still reports the container as running at this point.
+     */
+    void signalled(String id, int signal, Instant now) {
+        Entry entry = entries.get(id);
+        if (entry != null && entry.container.endsBy(signal)) {
+            entry.signalled = now;
+        }
+    }
+
+    /** Records that a container has exited or was paused. It receives no requests until the next {@link #put}. */
+    void interrupted(String id) {
+        Entry entry = entries.get(id);
+        if (entry != null) {
+            entry.outdated = true;
+            entry.signalled = null;
+            entry.forgetPaths();
+        }
+    }
+
+    /** @param name a network of the container in which this process runs; empty if it runs on the host */
+    void setOwnNetwork(Optional<String> name) {
+        ownNetwork = name;
+    }
+
+    List<Container> containers() {
+        return entries.values().stream().map(entry -> entry.container).toList();
+    }
+
+    /** Returns the container ports for which no reachable address is known yet. */
+    Set<Port> unreached() {
+        Set<Port> ports = new HashSet<>();
+        for (Entry entry : entries.values()) {
+            entry.labels.applications().stream()
+                    .map(application -> new Port(
+                            entry.container,
+                            application.config().applicationPort(),
+                            !application.config().protocol().usesTcp()))
+                    .filter(port ->
+                            entry.isUp() && !isUnconfirmed(entry) && !entry.networkPaths.containsKey(port.number()))
+                    .forEach(ports::add);
+        }
+        for (ContainerTarget target : targets) {
+            entryOf(target)
+                    .filter(entry -> entry.isUp() && !entry.networkPaths.containsKey(target.port()))
+                    .ifPresent(entry -> ports.add(new Port(entry.container, target.port(), target.udp())));
+        }
+        return ports;
+    }
+
+    /** Returns the TCP ports that have an address. */
+    Map<Port, NetworkPath> reached() {
+        Map<Port, NetworkPath> reached = new HashMap<>();
+        entries.values()
+                .forEach(entry -> entry.networkPaths.forEach((number, path) -> {
+                    if (!entry.udpPorts.contains(number)) {
+                        reached.put(new Port(entry.container, number, false), path);
+                    }
+                }));
+        return reached;
+    }
+
+    /** Sets the ports to reach in addition to those that labels name. */
+    void setTargets(Set<ContainerTarget> next) {
+        targets = next;
+    }
+
+    /** Returns the addresses of the targets whose containers are ready. */
+    Map<ContainerTarget, Place> targetAddresses() {
+        Map<ContainerTarget, Place> found = new HashMap<>();
+        for (ContainerTarget target : targets) {
+            entryOf(target).flatMap(entry -> entry.placeOf(target.port())).ifPresent(place -> found.put(target, place));
+        }
+        return found;
+    }
+
+    /** A name occurs twice if a re-created container was inspected before its predecessor. */
+    private Optional<Entry> entryOf(ContainerTarget target) {
+        return entries.values().stream()
+                .filter(entry -> entry.container.name().equals(target.container()))
+                .max(OLDEST_FIRST);
+    }
+
+    private Optional<Problem> problemOf(ContainerTarget target, Instant now) {
+        String name = target.application();
+        Entry entry = entryOf(target).orElse(null);
+        if (entry == null) {
+            return Optional.of(
+                    HostingProblem.CONTAINER_MISSING.of(arg("container", target.container()), arg("application", name)));
+        }
+        return stopped(name, List.of(entry), now).or(() -> trouble(entry, target, now));
+    }
+
+    /**
+     * Records the result of probing a port's candidate addresses. The result is ignored if the container has changed in
+     * the meantime.
+     *
+     * @param found the address that responded, or empty if none did
+     */
+    void searched(Port port, List<NetworkPath> tried, Optional<NetworkPath> found) {
+        Entry entry = entries.get(port.container().id());
+        if (entry != null && entry.isUp() && entry.container.equals(port.container())) {
+            entry.tried.put(port.number(), tried);
+            if (port.udp()) {
+                entry.udpPorts.add(port.number());
+            }
+            found.ifPresent(networkPath -> entry.networkPaths.put(port.number(), networkPath));
+        }
+    }
+
+    /**
+     * Computes the applications to announce. Call this after each change, again one {@link #TICK} later, and then at
+     * every tick while {@link #hasDeadlines} is true.
+     *
+     * @param connected whether the engine is responding. If it is not, no application is treated as removed
+     */
+    Result result(Instant now, boolean connected) {
+        advanceTimers(now, connected);
+        Map<Entry, ContainerLabels> present = new LinkedHashMap<>();
+        entries.values().stream().sorted(OLDEST_FIRST).forEach(entry -> present.put(entry, checked(entry)));
+        followReadiness(present, now);
+
+        List<Application> definitions = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
+        Map<String, List<Entry>> byApplication = new TreeMap<>();
+        for (Deleted gone : deleted) {
+            for (Labelled application : gone.labels().applications()) {
+                definitions.add(withOrigin(
+                        definition(gone.container(), application, Optional.empty()), gone.container(), gone.labels()));
+            }
+        }
+        var advice = new TraefikAdvice(
+                middlewares,
+                present.keySet().stream()
+                        .map(entry -> new TraefikAdvice.Neighbour(
+                                entry.container.name(),
+                                entry.labels,
+                                entry.shared.middlewares().keySet()))
+                        .toList());
+        present.forEach((entry, labels) -> {
+            labels.problems().forEach(problem -> problems.add(advice.complete(problem)));
+            if (!labels.problems().isEmpty()) {
+                labels.closed().forEach(routes -> definitions.add(withOrigin(routes, entry.container, labels)));
+            }
+            for (Labelled application : labels.applications()) {
+                String name = application.config().name();
+                definitions.add(withOrigin(
+                        definition(
+                                entry.container,
+                                application,
+                                entry.placeOf(application.config().applicationPort())),
+                        entry.container,
+                        labels));
+                trouble(entry, ContainerTarget.of(application.config(), entry.container.name()), now)
+                        .ifPresent(problems::add);
+                byApplication.computeIfAbsent(name, unused -> new ArrayList<>()).add(entry);
+            }
+        });
+        Collections.reverse(definitions);
+        targets.forEach(target -> problemOf(target, now).ifPresent(problems::add));
+
+        Map<String, List<String>> containers = new HashMap<>();
+        byApplication.forEach((name, replicas) -> {
+            boolean sleeps = replicas.stream().anyMatch(Entry::maySleep);
+            if (!sleeps) {
+                stopped(name, replicas, now).ifPresent(problems::add);
+            }
+            containers.put(
+                    name,
+                    replicas.stream()
+                            .filter(entry -> entry.maySleep() == sleeps)
+                            .map(entry -> entry.container.id())
+                            .toList());
+        });
+        return new Result(definitions, problems.stream().distinct().toList(), containers);
+    }
+
+    /** Ends the timers that have expired. A timer that began in the future restarts, because the clock was set back. */
+    private void advanceTimers(Instant now, boolean connected) {
+        for (Entry entry : entries.values()) {
+            entry.since = earlier(entry.since, now);
+            entry.signalled = entry.signalled == null ? null : earlier(entry.signalled, now);
+            if (entry.signalled != null && !now.isBefore(entry.signalled.plus(SIGNAL_IGNORED))) {
+                entry.signalled = null;
+                entry.forgetPaths();
+            }
+            deleted.removeIf(gone -> gone.labels().service().equals(entry.labels.service()));
+        }
+        deleted.replaceAll(
+                gone -> new Deleted(gone.container(), gone.labels(), connected ? earlier(gone.since(), now) : now));
+        deleted.removeIf(gone -> !now.isBefore(gone.since().plus(REPLACEMENT)));
+        interruptions.replaceAll((name, since) -> earlier(since, now));
+        interruptions.values().removeIf(since -> !now.isBefore(since.plus(REPLACEMENT)));
+    }
+
+    private void followReadiness(Map<Entry, ContainerLabels> present, Instant now) {
+        Set<String> next = new HashSet<>();
+        present.forEach((entry, labels) -> labels.applications().stream()
+                .filter(application ->
+                        entry.placeOf(application.config().applicationPort()).isPresent())
+                .forEach(application -> next.add(application.config().name())));
+        ready.forEach(name -> interruptions.put(name, now));
+        interruptions.keySet().removeAll(next);
+        ready = next;
+    }
+
+    private static Instant earlier(Instant first, Instant other) {
+        return first.isBefore(other) ? first : other;
+    }
+
+    /** Returns whether the passage of time alone can change the {@link #result} that was computed at {@code now}. */
+    boolean hasDeadlines(Instant now) {
+        for (Entry entry : entries.values()) {
+            boolean settled = entry.isUp() && entry.container.state() == State.RUNNING;
+            if (entry.signalled != null || (!settled && now.isBefore(entry.since.plus(SILENT)))) {
+                return true;
+            }
+        }
+        return !deleted.isEmpty() || !interruptions.isEmpty() || !unreached().isEmpty();
+    }
+
+    private Application definition(Container container, Labelled application, Optional<Place> found) {
+        NamedEndpoint endpoint =
+                NamedEndpoint.of(ContainerLabels.fitting(container.name(), NamedEndpoint.MAX_NAME_CHARS), null);
+        if (found.isEmpty()) {
+            boolean beingReplaced =
+                    interruptions.containsKey(application.config().name());
+            return (beingReplaced ? ContainerDefaults.duringReplacement(application.config()) : application.config())
+                    .at(Application.NO_PORT, endpoint);
+        }
+        return found.get().applyTo(application.config(), endpoint);
+    }
+
+    private static Application withOrigin(Application definition, Container container, ContainerLabels labels) {
+        var origin = new Origin(
+                Origin.Kind.CONTAINER, labels.service(), container.created().toEpochMilli());
+        return definition.withOrigin(origin);
+    }
+
+    /**
+     * Returns a problem if all of an application's containers are stopped. A brief stop is ignored, since it may be a
+     * restart. The problem names the newest container.
+     */
+    private static Optional<Problem> stopped(String name, List<Entry> replicas, Instant now) {
+        Entry newest = null;
+        for (Entry entry : replicas) {
+            if (entry.container.state() != State.STOPPED || now.isBefore(entry.since.plus(SILENT))) {
+                return Optional.empty();
+            }
+            newest = entry;
+        }
+        return newest == null
+                ? Optional.empty()
+                : Optional.of(HostingProblem.CONTAINER_STOPPED.of(
+                        arg("container", UntrustedText.printable(newest.container.name())), arg("application", name)));
+    }
+
+    private Optional<Problem> trouble(Entry entry, ContainerTarget target, Instant now) {
+        String name = target.application();
+        String container = UntrustedText.printable(entry.container.name());
+        int port = target.port();
+        boolean tcp = !target.udp();
+        State state = entry.container.state();
+        boolean late = !now.isBefore(entry.since.plus(SILENT));
+        List<NetworkPath> tried = entry.isUp() && !entry.networkPaths.containsKey(port) ? entry.tried.get(port) : null;
+        if (tried == null && (state == State.UNHEALTHY || (state == State.STARTING && late))) {
+            HostingProblem code =
+                    state == State.UNHEALTHY ? HostingProblem.CONTAINER_UNHEALTHY : HostingProblem.CONTAINER_STILL_STARTING;
+            return Optional.of(code.of(arg("container", container), arg("application", name)));
+        }
+        if (tried != null && tried.isEmpty() && ownNetwork.isPresent()) {
+            return Optional.of(HostingProblem.CONTAINER_IN_OTHER_NETWORK.of(
+                    arg("container", container), arg("application", name), arg("network", ownNetwork.get())));
+        }
+        if (tried != null && tried.isEmpty()) {
+            return Optional.of(HostingProblem.CONTAINER_UNREACHABLE.of(
+                    arg("container", container), arg("application", name), arg("port", port + (tcp ? "" : "/udp"))));
+        }
+        return tried == null || !late
+                ? Optional.empty()
+                : Optional.of(HostingProblem.CONTAINER_PORT_CLOSED.of(
+                        arg("container", container),
+                        arg("application", name),
+                        arg(
+                                "addresses",
+                                tried.stream()
+                                        .map(networkPath -> AddressText.of(networkPath.address()))
+                                        .collect(Collectors.joining(" or "))),
+                        arg("port", port)));
+    }
+}

@@ -1,0 +1,710 @@
+package io.scrimplb.app.hosting.containers;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.hosting.catalogue.HostingProblem;
+import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.containers.TraefikDefinitions.Definition;
+import io.scrimplb.app.hosting.containers.TraefikDefinitions.Shared;
+import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.UntrustedText;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Translates a container's Traefik 2 or 3 labels into Scrimp's application settings. A label that has no translation is
+ * an error, except for a fixed set of harmless labels, which are ignored.
+ */
+final class TraefikLabels {
+    private static final String PREFIX = "traefik.";
+    private static final Pattern PART =
+            Pattern.compile("traefik\\.http\\.(routers|services|middlewares)\\.([^.]+)\\.(.+)");
+
+    /** Matches the names that users invent for Traefik's constraints, and none of Traefik's own labels. */
+    private static final Pattern INVENTED = Pattern.compile(
+            "(?i)traefik\\.(?!(https?|tcp|udp|tls|docker|frontend|backend|port|protocol|enabled?)(\\.|$))[\\w-]+(\\.[\\w-]+)?");
+
+    /**
+     * Traefik router settings that are ignored rather than rejected, because they do not affect access control.
+     * An example is the certificate settings (Scrimp manages certificates itself).
+     */
+    private static final Pattern HARMLESS =
+            Pattern.compile("tls|tls\\.certresolver|tls\\.domains.*|rulesyntax|observability\\..*");
+
+    private static final String TRANSPORT = "loadbalancer.serverstransport";
+
+    private static final Map<String, String> SERVICE_KEYS = Map.of(
+            "loadbalancer.server.port", "port",
+            "loadbalancer.server.scheme", "protocol",
+            "loadbalancer.healthcheck.path", "health.path",
+            "loadbalancer.healthcheck.hostname", "health.host",
+            "loadbalancer.healthcheck.interval", "health.interval",
+            "loadbalancer.healthcheck.timeout", "health.timeout");
+
+    /** For the unsupported keys of routers and services, the Scrimp label that serves the same purpose. */
+    private static final Map<String, String> REPLACEMENTS = Map.of(
+            "rule", "domains, with scrimp.paths or scrimp.filters.0.when",
+            "service", "port",
+            "tls.options", "filters.0.auth.client-ca",
+            "loadbalancer.passhostheader", "filters.0.rewrite.host",
+            "loadbalancer.server.url", "port",
+            "loadbalancer.server.weight", "weight",
+            "loadbalancer.strategy", "balance");
+
+    /** Matches the usual spellings of a rule for all hosts, such as {@code HostRegexp(`{host:.+}`)}. */
+    private static final Pattern ANY_HOST =
+            Pattern.compile("(?i)HostRegexp\\([`\"](\\{\\w+:)?\\^?\\.[+*]\\$?}?[`\"]\\)");
+
+    /** The number of the first translated filter. The container's own {@code scrimp.filters.N} come before it. */
+    static final int FIRST_FILTER = 9000;
+
+    /** Maximum number of middlewares of one router, including those in chains. It also ends a circular chain. */
+    private static final int MAX_MIDDLEWARES = 64;
+
+    private static final Pattern WILDCARD = Pattern.compile("\\*(\\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?){2,10}");
+
+    /** The kinds of middleware that are known not to restrict access. */
+    private static final Set<String> OPEN_MIDDLEWARES = Set.of(
+            "buffering",
+            "circuitbreaker",
+            "compress",
+            "contenttype",
+            "errors",
+            "headers",
+            "redirectscheme",
+            "retry",
+            "stripprefix");
+
+    /** Finds the parts of a rule that exclude requests by something other than their host or path. */
+    private static final Pattern RESTRICTING_RULE =
+            Pattern.compile("(?i)!|\\b(ClientIP|Header|Method|Query)\\w*\\s*\\(");
+
+    /** Matches the restricting labels of TCP routers and of Traefik 1. */
+    private static final Pattern RESTRICTING_LABEL = Pattern.compile(
+            "traefik\\.(tcp\\.routers\\.[^.]+\\.(middlewares|tls\\.options)|([^.]+\\.)?frontend\\.(auth|whitelist).*)");
+
+    private static final Pattern ROUTER_KEY = Pattern.compile("traefik\\.(http|tcp)\\.routers\\.[^.]+\\.(.+)");
+
+    record Router(String name, Map<String, String> keys, TraefikRule rule, TraefikMiddlewares middlewares) {
+        /** Returns Traefik's priority, which by default is the length of the rule. */
+        long priority() {
+            String written = keys.getOrDefault("priority", "");
+            return written.matches("-?[1-9][0-9]{0,17}")
+                    ? Long.parseLong(written)
+                    : keys.getOrDefault("rule", "").length();
+        }
+
+        boolean hasProtectionOf(Router other) {
+            return other.middlewares.protection().stream().allMatch(middlewares::enforces);
+        }
+
+        /** Returns whether Traefik may prefer this router for a request that {@code other} matches too. */
+        boolean mayWinOver(Router other) {
+            return priority() >= other.priority() || (usesTls(keys) && !usesTls(other.keys));
+        }
+
+        /** Returns whether Traefik is certain to prefer this router for a request that {@code other} matches too. */
+        boolean winsOver(Router other) {
+            boolean sameScheme = usesTls(keys)
+                    || !usesTls(other.keys)
+                    || (!keys.containsKey("entrypoints")
+                            && other.keys.keySet().stream().noneMatch(key -> key.startsWith("tls")));
+            return sameScheme && !onlyRedirects() && priority() > other.priority();
+        }
+
+        boolean onlyRedirects() {
+            return middlewares.redirects() && !usesTls(keys);
+        }
+
+        /** Returns whether this is the HTTP router of a pair, and {@code other} can safely serve in its place. */
+        boolean yieldsTo(Router other) {
+            return !usesTls(keys)
+                    && usesTls(other.keys)
+                    && other.rule.includes(rule)
+                    && other.hasProtectionOf(this)
+                    && !middlewares.filters().equals(other.middlewares.filters());
+        }
+    }
+
+    private final Container container;
+    private final boolean optsIn;
+    private final boolean disabled;
+
+    /**
+     * The label values. The label {@code traefik.http.KIND.NAME.KEY} is stored under KIND, then NAME, then KEY, all in
+     * lower case.
+     */
+    private final Map<String, Map<String, Map<String, String>>> parts = new HashMap<>();
+
+    private final List<String> refusals = new ArrayList<>();
+
+    /** The labels that belong to no HTTP router, service or middleware. */
+    private final Map<String, String> unknown = new TreeMap<>();
+
+    /** The first reason why each middleware has no translation. */
+    private final Map<String, String> unmapped = new TreeMap<>();
+
+    /** The routers that become routes. */
+    private final List<Router> routers = new ArrayList<>();
+
+    /** The routers that redirect to HTTPS, whether or not they become routes. */
+    private final List<Router> redirects = new ArrayList<>();
+
+    TraefikLabels(Container container) {
+        this.container = container;
+        Map<String, String> labels = new TreeMap<>();
+        container.labels().forEach((label, value) -> {
+            String name = label.toLowerCase(Locale.ROOT);
+            String earlier = labels.putIfAbsent(name, value.strip());
+            if (earlier != null && !earlier.equals(value.strip())) {
+                // No label with this name is supported, so whatever depends on the ambiguous label is refused.
+                labels.put(name + " (set twice)", QuotedText.MASK);
+            }
+        });
+        labels.keySet().removeIf(label -> !label.startsWith(PREFIX) || label.startsWith("traefik.docker."));
+        String enable = labels.remove("traefik.enable");
+        this.optsIn = enable != null && TraefikOptions.isTrue(enable);
+        this.disabled = enable != null && !optsIn;
+        if (labels.keySet().stream().anyMatch(PART.asMatchPredicate())) {
+            // Many Compose files still have these labels of Traefik 1, which later versions ignore.
+            labels.keySet().removeAll(List.of("traefik.port", "traefik.backend", "traefik.protocol"));
+        }
+        labels.forEach(this::store);
+    }
+
+    private void store(String label, String value) {
+        Matcher part = PART.matcher(label);
+        if (part.matches()) {
+            all(part.group(1))
+                    .computeIfAbsent(part.group(2), name -> new TreeMap<>())
+                    .put(part.group(3), value);
+        } else {
+            unknown.put(label, value);
+        }
+    }
+
+    private void refuseUnknown(String label, String value) {
+        String advice = Translation.replacement(
+                label.matches("traefik\\.(tcp|udp)\\..*") ? "protocol, with scrimp.listen-port" : "domains");
+        refusals.add(Translation.refusal(label, value)
+                + inventedLabels().stream()
+                        .filter(invented -> invented.equalsIgnoreCase(label + "=" + value))
+                        .findFirst()
+                        .map(invented -> "; " + TraefikAdvice.constraint(invented))
+                        .orElse(advice));
+    }
+
+    /** Returns the labels that may be meant for a constraint, as NAME=VALUE. */
+    List<String> inventedLabels() {
+        return container.labels().entrySet().stream()
+                .filter(label -> INVENTED.matcher(label.getKey()).matches())
+                .map(label -> label.getKey() + "=" + label.getValue().strip())
+                .toList();
+    }
+
+    /** Returns the options of the middlewares that the container defines for others, by name. */
+    Map<String, Map<String, String>> definedMiddlewares() {
+        return disabled ? Map.of() : all("middlewares");
+    }
+
+    /** Returns the wildcards in {@code tls.domains}. Traefik uses their certificates for all containers. */
+    Set<String> wildcards() {
+        return all("routers").values().stream()
+                .flatMap(router -> router.entrySet().stream())
+                .filter(key -> key.getKey().startsWith("tls.domains"))
+                .flatMap(key -> names(key.getValue()).stream())
+                .filter(WILDCARD.asMatchPredicate())
+                .collect(Collectors.toSet());
+    }
+
+    /** Returns whether the labels can affect other containers. */
+    boolean hasDefinitions() {
+        return !definedMiddlewares().isEmpty() || !wildcards().isEmpty();
+    }
+
+    boolean isRouted() {
+        return optsIn || !all("routers").isEmpty();
+    }
+
+    /** Returns the members of a chain, or an empty list for any other middleware. */
+    static List<String> chained(Map<String, String> options) {
+        String members = options.get("chain.middlewares");
+        return members != null && options.size() == 1 ? names(members) : List.of();
+    }
+
+    /** Returns the problems of the middlewares that {@link #translate} has refused, for {@link TraefikAdvice} to complete. */
+    List<Problem> unmapped() {
+        return unmapped.entrySet().stream()
+                .map(middleware -> HostingProblem.CONTAINER_MIDDLEWARE_UNMAPPED.of(
+                        arg("file", Installation.CURRENT.configurationFile()),
+                        arg("container", UntrustedText.printable(container.name())),
+                        arg("middleware", UntrustedText.printable(middleware.getKey())),
+                        arg("reason", UntrustedText.printable(middleware.getValue())),
+                        arg("advice", "")))
+                .toList();
+    }
+
+    /**
+     * Returns the name of a label that may restrict access to the container, even if {@code traefik.enable} is false.
+     *
+     * @param shared the definitions that other containers have for the {@link #usedMiddlewares}
+     */
+    Optional<String> restriction(DockerConfig config, Shared shared) {
+        return container.labels().entrySet().stream()
+                .filter(label -> restricts(
+                        label.getKey().toLowerCase(Locale.ROOT),
+                        label.getValue().strip(),
+                        config,
+                        shared))
+                .map(Map.Entry::getKey)
+                .findFirst()
+                .or(() -> all("routers").entrySet().stream()
+                        .filter(router ->
+                                entryPoints(router.getValue()).isEmpty() && isPrivate(router.getValue(), config))
+                        .map(router -> "traefik.http.routers." + router.getKey())
+                        .findFirst());
+    }
+
+    private boolean restricts(String label, String value, DockerConfig config, Shared shared) {
+        if (RESTRICTING_LABEL.matcher(label).matches()) {
+            return true;
+        }
+        Matcher router = ROUTER_KEY.matcher(label);
+        if (!router.matches() || value.isEmpty()) {
+            return false;
+        }
+        return switch (router.group(2).replaceFirst("\\[[0-9]+]$", "")) {
+            case "middlewares" ->
+                !names(value).stream()
+                        .allMatch(name -> config.middlewares().containsKey(name)
+                                ? config.middlewares().get(name).stream().noneMatch(DockerConfig::restricts)
+                                : isOpen(definitions(name, shared)));
+            case "entrypoints" -> router.group(1).equals("http") && !TraefikEntryPoints.isPublic(names(value), config);
+            case "rule" -> RESTRICTING_RULE.matcher(value).find();
+            case "tls.options" -> !value.equals("default");
+            default -> false;
+        };
+    }
+
+    private static boolean isOpen(List<Definition> middleware) {
+        return !middleware.isEmpty()
+                && middleware.stream()
+                        .flatMap(definition -> definition.options().keySet().stream())
+                        .allMatch(option -> OPEN_MIDDLEWARES.contains(option.split("\\.", -1)[0]));
+    }
+
+    List<String> usedMiddlewares() {
+        return Stream.concat(
+                        all("routers").values().stream().map(TraefikLabels::middlewareNames),
+                        all("middlewares").values().stream().map(TraefikLabels::chained))
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private static List<String> middlewareNames(Map<String, String> router) {
+        return router.containsKey("middlewares") ? names(router.get("middlewares")) : List.of();
+    }
+
+    /**
+     * Translates the labels. May be called only once.
+     *
+     * @param application the name for the default domain
+     */
+    Translation translate(DockerConfig config, String application, Shared shared) {
+        if (disabled) {
+            return Translation.NONE;
+        }
+        config.constraint()
+                .ifPresent(constraint -> unknown.remove(constraint.label().toLowerCase(Locale.ROOT)));
+        unknown.forEach(this::refuseUnknown);
+        Optional<String> defaultRule =
+                config.domainOf(application).filter(domain -> optsIn).map("Host(`%s`)"::formatted);
+        if (all("routers").isEmpty() && refusals.isEmpty()) {
+            // A container that only defines middlewares, as Traefik's own often does, is not an application.
+            if (all("services").isEmpty() && (!optsIn || !all("middlewares").isEmpty())) {
+                return Translation.NONE;
+            }
+            all("routers").put("NAME", new TreeMap<>());
+        }
+        List<Map<String, String>> unserved = new ArrayList<>();
+        all("routers").forEach((name, keys) -> {
+            defaultRule.ifPresent(rule -> keys.putIfAbsent("rule", rule));
+            List<List<SettingsLayer.Filter>> filters = TraefikEntryPoints.filters(entryPoints(keys), config);
+            if (filters.size() > 1) {
+                refusals.add("the router " + UntrustedText.printable(name)
+                        + " is on private entry points with different filters;"
+                        + " give them the same filters in docker.entrypoints");
+            }
+            if (filters.isEmpty() && !config.entrypoints().isEmpty()) {
+                unserved.add(keys);
+            } else {
+                keys.forEach((key, value) -> check(name, key, value, config));
+                router(name, keys, middlewares(keys, config, shared)).ifPresent(routers::add);
+            }
+        });
+        if (all("routers").values().stream().anyMatch(keys -> isPrivate(keys, config))) {
+            // The redirect may lead to the private router, so it must not become a route to the container.
+            routers.removeIf(
+                    router -> router.onlyRedirects() && !router.middlewares().hasPrivateEntryPoint());
+        }
+        // The entry point itself may redirect, so the HTTP router of a pair is not served without the HTTPS router.
+        routers.removeIf(router -> unserved.stream().anyMatch(other -> isHttpHalf(router, other)));
+        List<Router> all = List.copyOf(routers);
+        routers.removeIf(router -> all.stream()
+                .anyMatch(
+                        other -> router.yieldsTo(other) || redirectsTo(router, other) || isAlsoPublic(router, other)));
+        routers.forEach(router -> routers.forEach(other -> checkOverlap(router, other)));
+        if (routers.isEmpty() && refusals.isEmpty()) {
+            List<String> names = unserved.stream()
+                    .flatMap(keys -> entryPoints(keys).stream())
+                    .toList();
+            refusals.add("its routers only redirect to https, or use no entry point that docker.entrypoints lists"
+                    + (names.isEmpty() ? "" : "; " + TraefikAdvice.entryPoints(names, config)));
+        }
+        return new Translation(applications(), refusals);
+    }
+
+    /** Returns the routers that {@link #translate} has turned into routes. */
+    List<Router> routers() {
+        return routers;
+    }
+
+    /** Merges routers that differ only in their domains into one application. */
+    private Map<String, Map<String, String>> applications() {
+        Map<Map<String, String>, Set<String>> domains = new LinkedHashMap<>();
+        Map<Map<String, String>, String> names = new HashMap<>();
+
+        Set<TraefikRule> served = new HashSet<>();
+        // A Traefik site often has a second router with the same rule that redirects to HTTPS. Sort such routers last,
+        // so that they are skipped as duplicates.
+        routers.sort(Comparator.comparing(router -> router.middlewares().redirects()));
+        for (Router router : routers) {
+            TraefikRule rule = router.rule();
+            if (served.add(router.rule()) || !router.middlewares().redirects()) {
+                Map<String, String> application = service(router.name(), router.keys());
+                application.put("paths", String.join(",", rule.paths()));
+                if (rule.domains().isEmpty()) {
+                    application.put("domains", "[]");
+                }
+                if (redirectsTemporarily(router)) {
+                    application.put("temporary-redirect", "true");
+                }
+                int number = FIRST_FILTER;
+                for (Map<String, String> filter : filters(router)) {
+                    String prefix = "filters." + number++ + ".";
+                    filter.forEach((key, value) -> application.put(prefix + key, value));
+                }
+                names.putIfAbsent(application, router.name());
+
+                domains.computeIfAbsent(application, same -> new LinkedHashSet<>())
+                        .addAll(rule.domains());
+            }
+        }
+        Map<String, Map<String, String>> applications = new LinkedHashMap<>();
+        domains.forEach((application, hosts) -> {
+            Map<String, String> whole = new HashMap<>(application);
+            whole.putIfAbsent("domains", String.join(",", hosts));
+            applications.put(names.size() == 1 ? "" : names.getOrDefault(application, ""), whole);
+        });
+        return applications;
+    }
+
+    /**
+     * Returns whether Traefik redirects a router's HTTP requests temporarily. A router that no redirect matches follows
+     * the container's other routers, so that they can remain one application.
+     */
+    private boolean redirectsTemporarily(Router router) {
+        return Stream.concat(Stream.of(router), routers.stream())
+                .flatMap(target -> redirects.stream()
+                        .filter(redirect -> target.rule().hasRouteWithin(redirect.rule()))
+                        .max(Comparator.comparing((Router redirect) -> !usesTls(redirect.keys()))
+                                .thenComparingLong(Router::priority))
+                        .stream())
+                .findFirst()
+                .filter(redirect -> redirect.middlewares().hasTemporaryRedirect())
+                .isPresent();
+    }
+
+    /**
+     * Returns a router's filters, including the protection of other routers whose requests it may receive. Traefik's
+     * prefix {@code /admin} matches {@code /admin.php}, which our route does not. The protected application can also
+     * lose its route, for example because another container has its name.
+     */
+    private List<Map<String, String>> filters(Router router) {
+        List<Map<String, String>> filters = new ArrayList<>(router.middlewares().protection());
+        for (Router other : routers) {
+            if (router.hasProtectionOf(other) || !other.mayWinOver(router)) {
+                continue;
+            }
+            List<Map<String, String>> missing =
+                    new ArrayList<>(other.middlewares().protection());
+            missing.removeIf(router.middlewares()::enforces);
+            missing.addAll(other.middlewares().requestHeaders());
+            for (Map<String, String> condition : other.rule().conditionsWithin(router.rule())) {
+                for (Map<String, String> filter : missing) {
+                    Map<String, String> conditional = new HashMap<>(filter);
+                    conditional.remove("when");
+                    conditional.putAll(condition);
+                    filters.add(conditional);
+                }
+            }
+        }
+        List<Map<String, String>> own = router.middlewares().filters();
+        filters.addAll(own.subList(router.middlewares().protection().size(), own.size()));
+        return filters;
+    }
+
+    /**
+     * Returns empty if a router's rule is refused, or if the router only redirects HTTP to HTTPS. Such a router often
+     * has a broad rule, so turning it into a route would send unintended requests to the container.
+     */
+    private Optional<Router> router(String name, Map<String, String> keys, TraefikMiddlewares middlewares) {
+        String written = keys.get("rule");
+        Optional<TraefikRule> rule = Optional.ofNullable(written).flatMap(TraefikRule::parse);
+        if (middlewares.hasRedirect()
+                && written != null
+                && (rule.isPresent() || ANY_HOST.matcher(written).matches())) {
+            redirects.add(new Router(name, keys, rule.orElse(TraefikRule.EVERYTHING), middlewares));
+        }
+        if (middlewares.redirects() && !usesTls(keys) && keys.containsKey("entrypoints")) {
+            return Optional.empty();
+        }
+        if (written == null) {
+            refusals.add("it has no label traefik.http.routers." + UntrustedText.printable(name)
+                    + ".rule; add one, or set docker.default-domain and the label traefik.enable=true");
+        } else if (rule.isEmpty()) {
+            refuse("routers", name, "rule", written);
+        }
+        return rule.map(parsed -> new Router(name, keys, parsed, middlewares));
+    }
+
+    /** Translates a router's middlewares. The operator's mapping takes precedence over the labels. */
+    private TraefikMiddlewares middlewares(Map<String, String> router, DockerConfig config, Shared shared) {
+        var middlewares = new TraefikMiddlewares(unmapped::putIfAbsent);
+        TraefikEntryPoints.filters(entryPoints(router), config).stream()
+                .findFirst()
+                .ifPresent(middlewares::addEntryPoint);
+        List<String> names = new ArrayList<>(middlewareNames(router));
+        for (int i = 0; i < names.size(); i++) {
+            String name = names.get(i);
+            List<Definition> found = definitions(name, shared);
+            List<SettingsLayer.Filter> mapped = config.middlewares().get(name);
+            if (name.isEmpty() || names.size() > MAX_MIDDLEWARES) {
+                refusals.add("a list of middlewares has an empty name, a circular chain or over " + MAX_MIDDLEWARES
+                        + " names");
+                break;
+            } else if (mapped != null) {
+                middlewares.addMapped(mapped);
+                if (mapped.isEmpty() && mayRedirect(router, found, config)) {
+                    middlewares.assumeRedirect();
+                }
+            } else if (found.isEmpty()) {
+                unmapped.put(name, "no container defines it in its labels");
+            } else if (found.size() > 1) {
+                refusals.add(
+                        UntrustedText.printable("the middleware " + name + " is defined differently by the containers "
+                                + found.stream()
+                                        .map(Definition::container)
+                                        .sorted()
+                                        .limit(2)
+                                        .collect(Collectors.joining(" and "))
+                                + "; rename or remove one definition"));
+            } else if (chained(found.get(0).options()).isEmpty()) {
+                middlewares.add(name, found.get(0).options());
+            } else {
+                names.addAll(i + 1, chained(found.get(0).options()));
+            }
+        }
+        return middlewares;
+    }
+
+    /**
+     * Returns whether an ignored middleware, such as {@code https@file}, may be all that keeps a plain HTTP router from
+     * bypassing the container's other routers.
+     */
+    private boolean mayRedirect(Map<String, String> router, List<Definition> middleware, DockerConfig config) {
+        return !usesTls(router)
+                && all("routers").values().stream().anyMatch(other -> usesTls(other) || isPrivate(other, config))
+                && middleware.stream()
+                        .flatMap(definition -> definition.options().keySet().stream())
+                        .allMatch(option -> option.matches("(redirect|chain).*"));
+    }
+
+    /** Returns the distinct definitions of a middleware. Redirects are not compared, since they add no filter. */
+    private List<Definition> definitions(String middleware, Shared shared) {
+        List<Definition> others = shared.middlewares().getOrDefault(middleware, List.of());
+        Map<String, String> own = keys("middlewares", middleware);
+        if (own.isEmpty()) {
+            return others;
+        }
+        return Stream.concat(
+                        Stream.of(new Definition(container.name(), own)),
+                        others.stream()
+                                .filter(other ->
+                                        !other.options().equals(own) && !own.containsKey("redirectscheme.scheme")))
+                .toList();
+    }
+
+    /**
+     * Returns whether a router without entry points is meant only to redirect to {@code other}. Serving it would bypass
+     * the other router's protection.
+     */
+    private static boolean redirectsTo(Router router, Router other) {
+        return router.onlyRedirects() && usesTls(other.keys()) && !router.hasProtectionOf(other);
+    }
+
+    private static boolean isHttpHalf(Router router, Map<String, String> other) {
+        return !usesTls(router.keys())
+                && (usesTls(other) || TraefikEntryPoints.CONVENTIONAL.containsAll(entryPoints(router.keys())))
+                && TraefikRule.parse(other.getOrDefault("rule", ""))
+                        .filter(router.rule()::sharesRouteWith)
+                        .isPresent();
+    }
+
+    /** Returns whether {@code other} serves the routes of a private router on a public HTTPS entry point. */
+    private boolean isAlsoPublic(Router router, Router other) {
+        return router.middlewares().hasPrivateEntryPoint()
+                && !other.middlewares().hasPrivateEntryPoint()
+                && usesTls(other.keys())
+                && other.rule().includes(router.rule())
+                && service(router.name(), router.keys()).equals(service(other.name(), other.keys()));
+    }
+
+    /** Refuses a pair of routers if a request could pass other filters here than in Traefik. */
+    private void checkOverlap(Router router, Router other) {
+        boolean ambiguous = router.rule().sharesRouteWith(other.rule())
+                && !router.middlewares().filters().equals(other.middlewares().filters());
+        boolean bypasses = !router.hasProtectionOf(other)
+                && router.rule().takesRequestsFrom(other.rule())
+                && other.mayWinOver(router);
+        if (ambiguous || bypasses) {
+            refusals.add("the routers "
+                    + UntrustedText.printable(
+                            Stream.of(router, other).map(Router::name).sorted().collect(Collectors.joining(" and ")))
+                    + " match the same requests but have different middlewares"
+                    + Translation.replacement("filters.0.when"));
+        } else if (!service(router.name(), router.keys()).equals(service(other.name(), other.keys()))
+                || (router.rule().domains().isEmpty()
+                        && other.hasProtectionOf(router)
+                        && !router.middlewares()
+                                .filters()
+                                .equals(other.middlewares().filters()))) {
+            TraefikConflicts.ofPriority(router, other, other.name()).ifPresent(refusals::add);
+        }
+    }
+
+    private static boolean usesTls(Map<String, String> router) {
+        return !router.getOrDefault("tls", "false").matches("(?i)false|f|0")
+                || router.keySet().stream().anyMatch(key -> key.startsWith("tls."))
+                || !Collections.disjoint(TraefikEntryPoints.TLS, entryPoints(router));
+    }
+
+    private static List<String> entryPoints(Map<String, String> router) {
+        return router.containsKey("entrypoints") ? names(router.get("entrypoints")) : List.of();
+    }
+
+    /** Returns whether the user has named the entry points, and the router uses no public one. */
+    private static boolean isPrivate(Map<String, String> router, DockerConfig config) {
+        return !config.entrypoints().isEmpty() && !TraefikEntryPoints.isPublic(entryPoints(router), config);
+    }
+
+    private void check(String router, String key, String value, DockerConfig config) {
+        boolean honoured = switch (key) {
+            case "rule", "service", "middlewares", "priority" -> true;
+            case "entrypoints" ->
+                !config.entrypoints().isEmpty() || TraefikEntryPoints.CONVENTIONAL.containsAll(names(value));
+            case "tls.options" -> value.equals("default");
+            default -> HARMLESS.matcher(key).matches();
+        };
+        if (!honoured && key.equals("entrypoints")) {
+            refusals.add(Translation.refusal("traefik.http.routers." + router + "." + key, value) + "; "
+                    + TraefikAdvice.entryPoints(names(value), config));
+        } else if (!honoured) {
+            refuse("routers", router, key, value);
+        }
+    }
+
+    /**
+     * Translates a router's service into Scrimp LB labels. As in Traefik, the port defaults to the lowest exposed port.
+     */
+    private Map<String, String> service(String router, Map<String, String> keys) {
+        Set<String> services = all("services").keySet();
+        String written = keys.getOrDefault("service", "");
+        List<String> named = written.isEmpty() ? List.copyOf(services) : names(written);
+        if (named.size() > 1 || !services.containsAll(named)) {
+            refuse("routers", router, "service", written);
+        }
+        Map<String, String> labels = new HashMap<>();
+        container.exposed().stream()
+                .min(Comparator.naturalOrder())
+                .ifPresent(port -> labels.put("port", port.toString()));
+        named.stream()
+                .limit(1)
+                .forEach(service -> keys("services", service).forEach((key, value) -> {
+                    if (SERVICE_KEYS.containsKey(key)) {
+                        labels.put(SERVICE_KEYS.get(key), value);
+                    } else if (key.startsWith("loadbalancer.sticky") && !value.equals("false")) {
+                        labels.put("sticky", "true");
+                    } else if (!isRedundant(key, value)) {
+                        refuse("services", service, key, value);
+                    }
+                }));
+        return labels;
+    }
+
+    /** Returns whether a key of a service states our default, or the container has the label that replaces it. */
+    private boolean isRedundant(String key, String value) {
+        return key.equals(TRANSPORT)
+                ? container.labels().keySet().stream().anyMatch(label -> label.startsWith("scrimp.backend-tls"))
+                : key.equals("loadbalancer.passhostheader") && value.equals("true");
+    }
+
+    /**
+     * Parses a comma-separated list of names and strips the suffix {@code @docker}. A suffix such as {@code @file} is
+     * kept, because it refers to a definition outside the container's labels.
+     */
+    private static List<String> names(String list) {
+        return Stream.of(list.split(",", -1)).map(DockerConfig::traefikName).toList();
+    }
+
+    /** Returns the options of all {@code routers}, {@code services} or {@code middlewares}, by name. */
+    private Map<String, Map<String, String>> all(String kind) {
+        return parts.computeIfAbsent(kind, none -> new TreeMap<>());
+    }
+
+    private Map<String, String> keys(String kind, String name) {
+        return all(kind).getOrDefault(name, Map.of());
+    }
+
+    private void refuse(String kind, String name, String key, String value) {
+        String advice;
+        if (key.equals(TRANSPORT)) {
+            advice = "; if the container has a self-signed certificate, add the label scrimp.backend-tls.insecure=true";
+        } else if (value.endsWith("@internal")) {
+            advice = "; give Traefik's own container the label scrimp.enable=false";
+        } else {
+            advice = Translation.replacement(
+                    REPLACEMENTS.getOrDefault(key, key.contains("healthcheck") ? "health" : "domains"));
+        }
+        refusals.add(Translation.refusal("traefik.http." + kind + "." + name + "." + key, value) + advice);
+    }
+}

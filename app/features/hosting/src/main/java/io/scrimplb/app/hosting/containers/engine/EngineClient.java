@@ -1,0 +1,297 @@
+package io.scrimplb.app.hosting.containers.engine;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpResponse;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.scrimplb.io.Json;
+import io.scrimplb.io.UntrustedText;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.proxy.transport.socket.SocketApi;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.net.SocketTimeoutException;
+import java.net.UnixDomainSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client for the Docker and Podman API. Each request uses its own connection, so a hung request does not delay other
+ * requests. No method blocks, except for the DNS lookup in {@link #use}. Futures complete on this client's thread.
+ * Thread-safe.
+ */
+public final class EngineClient implements AutoCloseable {
+    /** Maximum response size. A list of a thousand containers is about 2 MB. */
+    static final int MAX_ANSWER_BYTES = 4 << 20;
+
+    /**
+     * How long to wait for a response from the container engine. The timeout is generous because the machine may be
+     * busy.
+     */
+    private static final Duration ANSWER = Duration.ofSeconds(30);
+
+    /**
+     * Timeout for start and stop requests. It is long because the engine waits for the container's own stop timeout.
+     */
+    private static final Duration CHANGE = Duration.ofMinutes(5);
+
+    private static final int CONNECT_MILLIS = 1_000;
+
+    /**
+     * How long to watch a test connection to a published port. The engine's port forwarder accepts every connection,
+     * and then hangs up if the container is not listening. The test passes if the connection stays open for this time.
+     */
+    private static final long FORWARDER_MILLIS = 150;
+
+    /** The result of probing a port. */
+    public enum Answer {
+        OPEN,
+        REFUSED,
+        UNREACHABLE
+    }
+
+    /** Receives engine events on the client's thread. */
+    public interface Events {
+        /** Called once the subscription is active. All later events will be reported. */
+        void subscribed(boolean podman);
+
+        void onEvent(EngineReplies.Event event);
+    }
+
+    private final EventLoops loops = EventLoops.single(SocketApi.NIO);
+    private final EventLoop loop = loops.loops().get(0).executor();
+    private volatile @Nullable SocketAddress socket;
+
+    /** Sets the engine's address. */
+    public void use(SocketAddress address) {
+        socket = address instanceof InetSocketAddress host
+                ? new InetSocketAddress(host.getHostString(), host.getPort())
+                : address;
+    }
+
+    /** Sends a GET request. The result is a missing node if the engine responds with 404. */
+    public CompletableFuture<JsonNode> get(String path) {
+        return send(HttpMethod.GET, path, new Exchange(null), ANSWER);
+    }
+
+    /** Starts a container. Succeeds if it is already running. */
+    public CompletableFuture<?> start(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/start", new Exchange(null), CHANGE);
+    }
+
+    /** Stops a container, and completes when it has exited. Succeeds if it is already stopped. */
+    public CompletableFuture<?> stop(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/stop", new Exchange(null), CHANGE);
+    }
+
+    /** Restarts a container. Unlike {@link #stop}, this keeps a container that was created with {@code --rm}. */
+    public CompletableFuture<?> restart(String id) {
+        return send(HttpMethod.POST, "/containers/" + id + "/restart", new Exchange(null), CHANGE);
+    }
+
+    /** Subscribes to engine events until the returned future completes. Cancel the future to unsubscribe. */
+    public CompletableFuture<?> follow(Events events) {
+        return send(HttpMethod.GET, "/events", new Exchange(events), ANSWER);
+    }
+
+    private CompletableFuture<JsonNode> send(HttpMethod method, String path, Exchange exchange, Duration limit) {
+        SocketAddress to = socket;
+        if (to == null || loop.isShuttingDown()) {
+            return CompletableFuture.failedFuture(new IOException("the engine is not connected"));
+        }
+        FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, path, Unpooled.EMPTY_BUFFER);
+        request.headers().set(HttpHeaderNames.HOST, "localhost").set(HttpHeaderNames.CONTENT_LENGTH, 0);
+        exchange.mayBeMissing = method.equals(HttpMethod.GET) && exchange.events == null;
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(to instanceof UnixDomainSocketAddress ? NioDomainSocketChannel.class : NioSocketChannel.class)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        channel.pipeline().addLast(new HttpClientCodec(), exchange);
+                    }
+                })
+                .connect(to);
+        Channel channel = connecting.channel();
+        var unused = connecting.addListener(done -> {
+            if (done.isSuccess()) {
+                var unusedWrite = channel.writeAndFlush(request);
+            } else {
+                exchange.result.completeExceptionally(done.cause());
+            }
+        });
+        var deadline = loop.schedule(exchange::timedOut, limit.toMillis(), TimeUnit.MILLISECONDS);
+        var unusedEnd = exchange.result.whenComplete((answer, failure) -> {
+            deadline.cancel(false);
+            var unusedClose = channel.close();
+        });
+        return exchange.result;
+    }
+
+    /**
+     * Tests whether a container port accepts connections, without sending any data.
+     *
+     * @param forwarded whether it is a published port
+     */
+    public CompletableFuture<Answer> probe(InetSocketAddress address, boolean forwarded) {
+        CompletableFuture<Answer> answer = new CompletableFuture<>();
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .handler(new SimpleChannelInboundHandler<ByteBuf>() {
+                    @Override
+                    public void channelActive(ChannelHandlerContext ctx) {
+                        if (forwarded) {
+                            var unused = loop.schedule(
+                                    () -> answer.complete(Answer.OPEN), FORWARDER_MILLIS, TimeUnit.MILLISECONDS);
+                        } else {
+                            answer.complete(Answer.OPEN);
+                        }
+                    }
+
+                    @Override
+                    protected void channelRead0(ChannelHandlerContext ctx, ByteBuf greeting) {
+                        answer.complete(Answer.OPEN);
+                    }
+
+                    @Override
+                    public void channelInactive(ChannelHandlerContext ctx) {
+                        answer.complete(Answer.REFUSED);
+                    }
+
+                    @Override
+                    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                        answer.complete(Answer.REFUSED);
+                    }
+                })
+                .connect(address);
+        var unused = connecting.addListener(done -> {
+            if (!done.isSuccess()) {
+                boolean refused = Prober.Result.of(done.cause()) == Prober.Result.REFUSED;
+                answer.complete(refused ? Answer.REFUSED : Answer.UNREACHABLE);
+            }
+        });
+        return answer.whenComplete((result, failure) -> {
+            var unusedClose = connecting.channel().close();
+        });
+    }
+
+    @Override
+    public void close() {
+        loops.close();
+    }
+
+    /** Reads one response, which is either a JSON document or a stream with one event per line. */
+    private final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
+        private final CompletableFuture<JsonNode> result = new CompletableFuture<>();
+        private final @Nullable Events events;
+        private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+        private boolean mayBeMissing;
+        private int status;
+
+        Exchange(@Nullable Events events) {
+            this.events = events;
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext ctx, HttpObject message) throws IOException {
+            if (result.isDone()) {
+                return;
+            }
+            if (message.decoderResult().isFailure()) {
+                throw new IOException("the engine's response is truncated or is not HTTP");
+            }
+            if (message instanceof HttpResponse response) {
+                status = response.status().code();
+                if (events != null && isStreaming()) {
+                    events.subscribed(response.headers().contains("Libpod-Api-Version"));
+                }
+            }
+            if (message instanceof HttpContent content) {
+                take(content.content());
+            }
+            if (message instanceof LastHttpContent) {
+                result.complete(answer());
+            }
+        }
+
+        private boolean isStreaming() {
+            return events != null && status == HttpURLConnection.HTTP_OK;
+        }
+
+        private void take(ByteBuf bytes) throws IOException {
+            while (bytes.isReadable()) {
+                int line = isStreaming() ? bytes.bytesBefore((byte) '\n') + 1 : 0;
+                bytes.readBytes(body, line > 0 ? line : bytes.readableBytes());
+                if (body.size() > MAX_ANSWER_BYTES) {
+                    throw new IOException("its response is larger than " + (MAX_ANSWER_BYTES >> 20) + " MiB");
+                }
+                if (events != null && line > 0) {
+                    JsonNode event = Json.parse(body.toByteArray());
+                    if (event.isObject()) {
+                        events.onEvent(Json.read(event, EngineReplies.Event.class));
+                    }
+                    body.reset();
+                }
+            }
+        }
+
+        private JsonNode answer() throws IOException {
+            if (status == HttpURLConnection.HTTP_NOT_FOUND && mayBeMissing) {
+                return Json.parse("");
+            }
+            if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
+                throw new IOException("it returned " + status + " " + UntrustedText.printable(excerpt()));
+            }
+            return Json.parse(body.toByteArray());
+        }
+
+        private String excerpt() {
+            String text = body.toString(StandardCharsets.UTF_8).strip();
+            return text.substring(0, Math.min(text.length(), 200));
+        }
+
+        void timedOut() {
+            if (!isStreaming()) {
+                result.completeExceptionally(new SocketTimeoutException("no answer in time"));
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            result.completeExceptionally(new IOException("it has closed the connection"));
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            result.completeExceptionally(cause);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.scrimplb.app.hosting.announce;
+
+import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.platform.process.ManualWorker;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.proxy.transport.Prober;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+final class ApplicationProbeTest {
+    /** Attempts are recorded where they are made, because the listening application never sees a probe. */
+    private final List<InetSocketAddress> attempts = new ArrayList<>();
+
+    private Map<InetSocketAddress, Prober.Result> connect(List<InetSocketAddress> addresses, Duration limit) {
+        attempts.addAll(addresses);
+        return Prober.probeAll(addresses, limit);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anApplicationThatRetreatsToLoopbackIsFollowed() throws IOException {
+        int port = RefusingAddress.portForLater();
+        Application blog = reachedAt(port, "blog");
+        InetSocketAddress outer = new InetSocketAddress("127.0.0.5", port);
+        InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
+        Map<Application, InetSocketAddress> located = new HashMap<>();
+        ManualWorker worker = new ManualWorker();
+        try (ApplicationProbe probe = new ApplicationProbe(
+                        asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
+                ServerSocketChannel second = ServerSocketChannel.open()) {
+            try (ServerSocketChannel first = ServerSocketChannel.open()) {
+                first.bind(outer);
+                probe.check(List.of(blog), true);
+                worker.advance(Duration.ofSeconds(3));
+                assertThat(located).containsEntry(blog, outer);
+            }
+            second.bind(loopback);
+            worker.advance(Duration.ofSeconds(3));
+
+            assertThat(located).containsEntry(blog, loopback);
+        }
+    }
+
+    @Test
+    void anApplicationThatStartsLaterIsFoundWhereItListensWithOneConnectionAttempt() throws IOException {
+        int port = RefusingAddress.portForLater();
+        Application blog = reachedAt(port, "blog");
+        InetSocketAddress outer = new InetSocketAddress("127.0.0.5", port);
+        InetSocketAddress loopback = new InetSocketAddress("127.0.0.1", port);
+        Map<Application, InetSocketAddress> located = new HashMap<>();
+        ManualWorker worker = new ManualWorker();
+        try (ApplicationProbe probe = new ApplicationProbe(
+                        asked -> List.of(outer, loopback), located::putAll, this::connect, worker);
+                ServerSocketChannel application = ServerSocketChannel.open()) {
+            probe.check(List.of(blog), false);
+            worker.runDue();
+            application.bind(loopback);
+            attempts.clear();
+
+            worker.advance(Duration.ofSeconds(1));
+
+            assertThat(located).containsExactly(Map.entry(blog, loopback));
+            worker.advance(Duration.ofMinutes(1));
+            assertThat(attempts).containsExactly(outer, loopback);
+        }
+    }
+}

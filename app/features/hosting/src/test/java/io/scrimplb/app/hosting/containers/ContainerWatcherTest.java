@@ -1,0 +1,353 @@
+package io.scrimplb.app.hosting.containers;
+
+import static io.scrimplb.app.hosting.containers.ScriptedEngine.container;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.containers.engine.EngineClient;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.NamedEndpoint;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+final class ContainerWatcherTest {
+    private static final String BLOG = "scrimp.domains=blog.test";
+
+    @TempDir
+    Path directory;
+
+    private ScriptedEngine engine;
+    private ContainerWatcher watcher;
+    private final List<ServerSocket> listeners = new ArrayList<>();
+    private int port;
+
+    /** Each announcement, as the identities of its endpoints. One without an address has a question mark. */
+    private final List<List<String>> announced = new CopyOnWriteArrayList<>();
+
+    private volatile List<Application> applications = List.of();
+    private volatile List<String> problems = List.of();
+
+    @BeforeEach
+    void prepare() throws IOException {
+        port = RefusingAddress.portForLater();
+        engine = new ScriptedEngine(directory);
+        watcher = new ContainerWatcher(
+                ScriptedEngine.reading(),
+                Map.of("DOCKER_HOST", "unix://" + engine.socket()),
+                true,
+                new TraefikConfirmation());
+        listen("127.0.0.1");
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        watcher.close();
+        engine.close();
+        for (ServerSocket listener : listeners) {
+            listener.close();
+        }
+    }
+
+    private void listen(String host) throws IOException {
+        ServerSocket listener = new ServerSocket();
+        listeners.add(listener);
+        listener.setReuseAddress(true);
+        listener.bind(new InetSocketAddress(host, port));
+    }
+
+    private ObjectNode web(String name) {
+        return container(
+                name, "127.0.0.1", port, BLOG, "com.docker.compose.project=blog", "com.docker.compose.service=web");
+    }
+
+    private void startWatching() {
+        watcher.start((all, found) -> {
+            applications = all;
+            problems = found.stream().map(Problem::details).toList();
+            announced.add(all.stream()
+                    .map(application -> application.hasPort() ? application.identity() : application.name() + "?")
+                    .sorted()
+                    .toList());
+        });
+    }
+
+    private void watch(ObjectNode... running) throws IOException {
+        Stream.of(running).forEach(engine::run);
+        engine.listen();
+        startWatching();
+    }
+
+    private void awaitAnnounced(String... identities) {
+        await().untilAsserted(() -> assertThat(announced).last().isEqualTo(List.of(identities)));
+    }
+
+    private void awaitProblem(String words) {
+        await().untilAsserted(() -> assertThat(problems).anyMatch(line -> line.contains(words)));
+    }
+
+    /** Returns when all earlier events have had their effect. */
+    private void settle(String name) {
+        engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
+        await().until(() -> applications.stream()
+                .anyMatch(application -> application.name().equals(name) && application.applicationPort() != 0));
+    }
+
+    @Test
+    void aNamedContainerIsFollowedAndItsFormerAddressIsNeverUsedAgain() throws IOException {
+        listen("127.0.0.2");
+        Application wiki = Application.named("wiki").at(port, NamedEndpoint.ofContainer("wiki"));
+        watcher.follow(List.of(wiki));
+        watch(container("wiki", "127.0.0.1", port));
+        await().until(() -> "127.0.0.1".equals(watcher.locate(wiki).host()));
+
+        engine.kill("wiki", 15);
+        settle("first");
+        assertThat(watcher.locate(wiki).hasPort()).isFalse();
+
+        engine.destroy("wiki");
+        engine.run(container("wiki2", "127.0.0.1", port));
+        awaitProblem("The container wiki (application wiki) does not exist");
+        settle("second");
+        assertThat(watcher.locate(wiki).hasPort()).isFalse();
+
+        engine.run(container("wiki", "127.0.0.2", port).put("Id", "successor"));
+        await().until(() -> "127.0.0.2".equals(watcher.locate(wiki).host()));
+
+        engine.change("successor", json -> json.put("Name", "/archive"));
+        engine.event("successor", "rename");
+        await().until(() -> !watcher.locate(wiki).hasPort());
+    }
+
+    /** The engine describes the containers in any order. */
+    @Test
+    void theFirstAnnouncementHasAllContainers() throws IOException {
+        for (int i = 0; i < 20; i++) {
+            engine.run(container("new" + i, "127.0.0.1", port, BLOG, "scrimp.name=vault")
+                    .put("Created", "2021-01-01T00:00:00Z"));
+        }
+
+        watch(container("old", "127.0.0.1", port, BLOG, "scrimp.name=vault", "scrimp.filters.0.allow=10.0.0.0/8")
+                .put("Created", "2020-01-01T00:00:00Z"));
+
+        await().until(() -> !announced.isEmpty());
+        assertThat(announced.get(0)).hasSize(21).contains("vault/old");
+    }
+
+    @Test
+    void replicasAreTheEndpointsOfOneApplicationAndOtherContainersAreIgnored() throws IOException {
+        watch(web("web-1"), container("db", "127.0.0.1", port));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.run(web("web-2"));
+        awaitAnnounced("blog-web/web-1", "blog-web/web-2");
+
+        engine.destroy("web-1");
+        awaitAnnounced("blog-web/web-2");
+        assertThat(problems).isEmpty();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aUdpContainerInTheNetworkOfTheHostIsAnEndpointWhenItHasItsUdpPort() throws IOException {
+        ObjectNode game = container("game", "", port, "scrimp.listen-port=8777", "scrimp.port=" + port + "/udp");
+        game.withObject("/HostConfig").put("NetworkMode", "host");
+        watch(game);
+        awaitAnnounced("game?");
+
+        try (DatagramSocket program = new DatagramSocket(port, InetAddress.getLoopbackAddress())) {
+            awaitAnnounced("game/game");
+        }
+    }
+
+    @Test
+    void aContainerIsAnEndpointWhateverItsHealthCheckSays() throws IOException {
+        ObjectNode starting = web("web-1");
+        starting.withObject("/State/Health").put("Status", "starting");
+        watch(starting);
+        awaitAnnounced("blog-web/web-1");
+
+        engine.health("web-1", "unhealthy");
+        awaitProblem("container web-1 (application blog-web) fails its health check");
+        awaitAnnounced("blog-web/web-1");
+    }
+
+    @Test
+    void aContainerThatDoesNotListenYetIsNoEndpoint() throws IOException {
+        watch(container("slow", "127.0.0.2", port, BLOG));
+        settle("other");
+        awaitAnnounced("other/other", "slow?");
+
+        listen("127.0.0.2");
+        awaitAnnounced("other/other", "slow/slow");
+    }
+
+    @Test
+    void aContainerGetsNoRequestsFromItsSignalUntilItsNextStart() throws IOException {
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.kill("web-1", 1);
+        settle("reloaded");
+        awaitAnnounced("blog-web/web-1", "reloaded/reloaded");
+
+        engine.kill("web-1", 15);
+        settle("still-running");
+        awaitAnnounced("blog-web?", "reloaded/reloaded", "still-running/still-running");
+
+        engine.state("web-1", "exited", "die");
+        engine.start("web-1");
+        awaitAnnounced("blog-web/web-1", "reloaded/reloaded", "still-running/still-running");
+    }
+
+    /** A signal is forgotten after two minutes, which would also bring the container back. */
+    @Test
+    @Tag(Part.TIMING)
+    void aRestartedContainerDoesNotWaitForItsSignalToExpire() {
+        assertTimeout(Duration.ofSeconds(100), this::aContainerGetsNoRequestsFromItsSignalUntilItsNextStart);
+    }
+
+    @Test
+    void aPausedContainerGetsNoRequestsEvenIfTheEngineCannotDescribeIt() throws IOException {
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        engine.failing().add("GET /containers/web-1/json");
+        engine.state("web-1", "paused", "pause");
+        awaitAnnounced("blog-web?");
+        awaitProblem("returned no details for the container web-1");
+
+        engine.state("web-1", "running", "unpause");
+        engine.failing().clear();
+        awaitAnnounced("blog-web/web-1");
+    }
+
+    @Test
+    void rootlessPodmanIsReachedAtThePublishedPortAndStopsWithoutAnEvent() throws IOException {
+        engine.playRootlessPodman();
+        // A stranger answers at the address that the container has in its hidden network.
+        listen("127.0.0.2");
+        ObjectNode published = container("web", "127.0.0.2", port, BLOG);
+        published
+                .withObject("/NetworkSettings/Ports")
+                .putArray(port + "/tcp")
+                .addObject()
+                .put("HostIp", "")
+                .put("HostPort", "" + port);
+        watch(published, container("hidden", "127.0.0.2", port, "scrimp.domains=hidden.test"));
+
+        awaitAnnounced("hidden?", "web/web");
+        assertThat(applications.get(1).host()).isEqualTo("127.0.0.1");
+        awaitProblem(
+                "Scrimp LB has no network route to the container hidden (application hidden). Hint: Publish its port");
+
+        engine.state("web", "stopping", "");
+        awaitAnnounced("hidden?", "web?");
+    }
+
+    @Test
+    void aRestartOfTheEngineWithdrawsNothingAndWhatChangedMeanwhileIsFound() throws IOException {
+        watch(web("web-1"), web("web-2"));
+        awaitAnnounced("blog-web/web-1", "blog-web/web-2");
+        int before = announced.size();
+
+        engine.close();
+        awaitProblem("The engine at " + engine.socket() + " does not respond");
+        assertThat(watcher.hasEngineOutage()).isTrue();
+        engine.destroy("web-2");
+        engine.run(web("web-3"));
+        engine.failing().add("GET /containers/json?all=1");
+        engine.listen();
+        awaitProblem("it returned 500");
+        assertThat(announced).last().isEqualTo(List.of("blog-web/web-1", "blog-web/web-2"));
+        engine.failing().clear();
+
+        awaitAnnounced("blog-web/web-1", "blog-web/web-3");
+        assertThat(List.copyOf(announced).stream().skip(before)).allMatch(all -> all.contains("blog-web/web-1"));
+        assertThat(problems).isEmpty();
+        assertThat(watcher.hasEngineOutage()).isFalse();
+    }
+
+    @Test
+    void anEngineThatStartsLaterIsFound() throws IOException {
+        startWatching();
+        awaitProblem("Start the engine");
+
+        engine.run(web("web-1"));
+        engine.listen();
+
+        awaitAnnounced("blog-web/web-1");
+    }
+
+    @Test
+    void aWrongLabelAffectsOnlyItsContainer() throws IOException {
+        watch(web("web-1"), container("bad", "127.0.0.1", port, "scrimp.domians=bad.test"));
+
+        awaitAnnounced("blog-web/web-1");
+        awaitProblem("container bad");
+        assertThat(problems)
+                .singleElement()
+                .asString()
+                .startsWith("container bad scrimp.domians: unknown key")
+                .contains("domains");
+    }
+
+    @Test
+    void theContainersOfAnApplicationCanBeStoppedAndStarted() throws Exception {
+        watch(web("web-1"));
+        awaitAnnounced("blog-web/web-1");
+
+        watcher.engine().stop("web-1").get();
+        awaitAnnounced("blog-web?");
+        assertThat(watcher.containersOf("blog-web")).containsExactly("web-1");
+
+        watcher.engine().start("web-1").get();
+        awaitAnnounced("blog-web/web-1");
+        assertThatThrownBy(() -> watcher.engine().start("unknown").get()).hasMessageContaining("404");
+    }
+
+    @Test
+    void aPublishedPortWhoseForwarderOnlyClosesIsNotOpen() throws Exception {
+        var answer = watcher.engine().probe(new InetSocketAddress("127.0.0.1", port), true);
+        listeners.get(0).accept().close();
+
+        // On a busy machine, the forwarder may be too late.
+        for (int i = 0; i < 100 && answer.get() != EngineClient.Answer.REFUSED; i++) {
+            answer = watcher.engine().probe(new InetSocketAddress("127.0.0.1", port), true);
+            listeners.get(0).accept().close();
+        }
+
+        assertThat(answer.get()).isEqualTo(EngineClient.Answer.REFUSED);
+    }
+
+    @Test
+    void deniedAccessIsRecognizedInAnyLanguage() {
+        assertThat(ContainerWatcher.isDenied(new IOException(new BindException("Keine Berechtigung"))))
+                .isTrue();
+        assertThat(ContainerWatcher.isDenied(new IOException("Verbindungsaufbau abgelehnt")))
+                .isFalse();
+    }
+}

@@ -1,0 +1,614 @@
+package io.scrimplb.app.hosting.containers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.hosting.config.DockerConfig;
+import io.scrimplb.app.hosting.config.DockerSchema;
+import io.scrimplb.app.hosting.containers.engine.Container;
+import io.scrimplb.app.hosting.containers.engine.Image;
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.Loading;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Labels are separated by spaces. {@code R.} and {@code M.} stand for the prefixes of routers and middlewares. */
+final class TraefikLabelsTest {
+    private static final String RULE = "R.a.rule=Host(`a.test`) ";
+    private static final String USER = RULE + "R.a.middlewares=m@docker ";
+    private static final String LAN = "M.m.ipAllowList.sourceRange=10.0.0.0/8 ";
+    private static final String PROTECTED = "web: a.test/ (only from 10.0.0.0/8)";
+
+    private ContainerTable table = table(new TraefikConfirmation());
+    private Instant now = Instant.EPOCH;
+
+    @TempDir
+    Path state;
+
+    private static ContainerTable table(TraefikConfirmation confirmation) {
+        return new ContainerTable(
+                new DockerConfig(
+                        true,
+                        Optional.empty(),
+                        Set.of(DockerConfig.Labels.TRAEFIK),
+                        false,
+                        Optional.of("{name}.test"),
+                        Map.of(),
+                        false,
+                        true,
+                        Map.of(),
+                        Optional.empty()),
+                confirmation);
+    }
+
+    private void run(String name, String labels) {
+        run(name, labels, false);
+    }
+
+    private void run(String name, String labels, boolean inherited) {
+        String[] full = Stream.of(labels.strip().split(" +", -1))
+                .map(label -> label.replaceFirst("^R\\.", "traefik.http.routers.")
+                        .replaceFirst("^M\\.", "traefik.http.middlewares."))
+                .toArray(String[]::new);
+        now = now.plusSeconds(1);
+        var json = ScriptedEngine.container(name, "172.17.0.2", 80, full).put("Created", now.toString());
+        table.put(Container.of(json, Set.of()), inherited ? Image.of(json, Set.of()) : Image.NONE, now);
+    }
+
+    private List<String> routes() {
+        return table.confirmationLines().stream()
+                .filter(line -> !line.startsWith("Note:"))
+                .toList();
+    }
+
+    private void assertRefused(String words) {
+        ContainerTable.Result result = table.result(now, true);
+        assertThat(routes()).isEmpty();
+        assertThat(result.applications()).isNotEmpty().allMatch(definition -> definition.isClosed());
+        assertThat(result.problems()).singleElement().asString().contains(words).doesNotContain("SECRET");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            M.m.basicauth.usersfile=/SECRET                     | {"users": {"NAME": "HASH"}}
+            M.m.basicauth.users=                                | missing or empty
+            M.m.basicauth.users=SECRET                          | NAME:HASH
+            M.m.basicauth.users=anna:{SHA}SECRET                | scrimp hash-password
+            M.m.forwardauth.address=SECRET M.m.forwardauth.a=b  | ADDRESS FROM THE LABEL
+            M.m.ipwhitelist.sourcerange=                        | addresses and networks
+            M.m.ipwhitelist.sourcerange=file:/SECRET            | addresses and networks
+            M.m.ipallowlist.sourcerange=::1 M.m.ipallowlist.ipstrategy.depth=1 | ipstrategy.depth
+            M.m.ipallowlist.sourcerange=::1 M.m.ipAllowList.sourcerange=::/0   | set twice
+            M.m.compress=true M.m.ipallowlist.sourcerange=::1   | exactly one kind
+            M.m.headers.allowedhosts=a.test                     | allowedhosts is not supported
+            M.m.headers.framedeny=yes                           | framedeny
+            M.m.headers.customrequestheaders.X-Real-IP=::1      | identifies the client
+            M.m.redirectscheme.scheme=http                      | must be https
+            M.m.stripprefix.prefixes=/a R.a.middlewares=m,m     | after another stripprefix
+            M.m.compress=true R.a.middlewares=m@file            | no container defines
+            """)
+    void anUnsupportedMiddlewareClosesItsRoutes(String labels, String words) {
+        run("web", USER + labels);
+        assertRefused(words);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=Host(`A.test`)
+            R.b.rule=Host(`a.test`) R.b.tls=true R.a.entrypoints=web
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.a.priority=100
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.entrypoints=web R.a.tls=true
+            R.b.rule=Host(`a.test`) R.a.rule=PathPrefix(`/admin`)
+            """)
+    void anOpenRouterCannotTakeTheRequestsOfAProtectedOne(String labels) {
+        run("web", USER + LAN + labels);
+        assertRefused("routers a and b match the same requests");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=Host(`a.test`) R.b.entrypoints=web
+            R.b.rule=Host(`a.test`) R.b.entrypoints=web R.b.middlewares=r,m
+            R.b.rule=Host(`a.test`,`b.test`) R.b.middlewares=r
+            R.b.rule=HostRegexp(`.+`) R.b.entrypoints=web R.b.middlewares=r
+            """)
+    void theHttpsRouterOfAPairDecides(String labels) {
+        run("web", USER + LAN + "R.a.tls=true M.r.redirectscheme.scheme=https " + labels);
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @Test
+    void aContainersOwnFiltersDoNotReplaceItsMiddlewares() {
+        run("web", USER + LAN + "scrimp.filters.0.allow=0.0.0.0/0");
+        assertThat(routes()).singleElement().asString().contains("0.0.0.0/0", "10.0.0.0/8");
+    }
+
+    @Test
+    void aSharedMiddlewareMustHaveExactlyOneTrustedDefinition() {
+        run("web", USER);
+        run("image", LAN, true);
+        run("disabled", LAN + "traefik.enable=false");
+        assertRefused("no container defines");
+        run("traefik", LAN + "traefik.enable=true");
+        assertThat(routes()).containsExactly(PROTECTED);
+        run("rival", "M.m.compress=true");
+        assertRefused("defined differently by the containers rival and traefik");
+        table.remove("rival", now);
+        assertThat(routes()).containsExactly(PROTECTED);
+        table.remove("traefik", now);
+        assertRefused("no container defines");
+    }
+
+    @Test
+    void theNewestContainerOfAServiceDefinesItsMiddlewares() {
+        run("web", USER);
+        run("old", "M.m.compress=true com.docker.compose.service=traefik");
+        run("new", LAN + "com.docker.compose.service=traefik");
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @Test
+    void onlyTheNamedEntryPointsArePublic() throws Exception {
+        configure("entrypoints: Outside");
+        run("web", USER + LAN + "R.a.entrypoints=outside,lan R.b.rule=Host(`b.test`) R.b.entrypoints=websecure");
+        run("private", "traefik.enable=true scrimp.enable=true R.c.entrypoints=lan");
+        assertThat(routes()).containsExactly(PROTECTED);
+        assertThat(table.unreached()).isEmpty();
+    }
+
+    @Test
+    void onlyAContainerThatOptsInGetsTheDefaultDomain() {
+        run("My_Blog", "scrimp.enable=true");
+        run("wiki", "traefik.enable=true");
+        run("image", "scrimp.enable=true", true);
+        run("port", "scrimp.port=80");
+        run("router", "R.a.tls=true");
+        assertThat(routes()).containsExactly("wiki: wiki.test/ (open to everybody)");
+        assertThat(table.result(now, true).applications())
+                .filteredOn(definition -> !definition.isClosed())
+                .flatExtracting(definition -> definition.domains())
+                .containsExactly("my-blog.test");
+    }
+
+    private List<String> servedAfterStart() {
+        table = table(new TraefikConfirmation(state));
+        run("a", RULE);
+        run("b", "R.b.rule=Host(`b.test`)");
+        run("compressed", USER + "M.m.compress=true");
+        return table.unreached().stream()
+                .map(port -> port.container().name())
+                .sorted()
+                .toList();
+    }
+
+    @Test
+    void onlyTheConfirmationPublishesContainersAndARestartDoesNot() throws IOException {
+        var confirmation = new TraefikConfirmation(state);
+        Files.createFile(state.resolve("lock"));
+        assertThat(servedAfterStart()).isEmpty();
+        confirmation.confirm(ScriptedEngine.reading());
+        assertThat(servedAfterStart()).hasSize(3);
+    }
+
+    @Test
+    void theStateOfAnEarlierVersionIsNoConfirmation() throws IOException {
+        Files.createFile(state.resolve("lock"));
+        Files.writeString(state.resolve("claims.tsv"), "a\tRANK\t1\t0\t80\tHTTP\tHOLDER\ta.test\t/\n");
+        assertThat(servedAfterStart()).isEmpty();
+    }
+
+    @Test
+    void aRouterThatHidesAnotherPortOfItsOwnContainerIsRefused() {
+        run(
+                "web",
+                RULE + "R.a.priority=100 R.a.service=a R.b.service=b R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) "
+                        + "traefik.http.services.a.loadbalancer.server.port=80 "
+                        + "traefik.http.services.b.loadbalancer.server.port=81");
+        assertRefused("higher priority");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"Host(`a.test`)", "Host(`a.test`)&&PathPrefix(`/x`)"})
+    void aRouterThatAnotherContainersPriorityHidesIsRefused(String rule) {
+        run("hidden", "R.b.rule=" + rule);
+        run("image", RULE + "R.a.priority=200", true);
+        run("web", RULE + "R.a.priority=100");
+        assertThat(routes()).containsExactly("web: a.test/ (open to everybody)");
+        assertThat(table.result(now, true).problems().toString()).contains("router a of web", "higher priority");
+        table.remove("web", now);
+        assertThat(routes()).singleElement().asString().startsWith("hidden:");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"R.b.priority=1", "R.b.tls=false R.b.entrypoints=web"})
+    void aRedirectDoesNotPublishAPrivateRouter(String labels) throws Exception {
+        configure("entrypoints: [web]");
+        run(
+                "web",
+                RULE + "R.a.entrypoints=lan R.a.tls=true M.r.redirectscheme.scheme=https "
+                        + "R.b.rule=Host(`a.test`) R.b.middlewares=r " + labels);
+        assertThat(routes()).isEmpty();
+    }
+
+    @Test
+    void aNeighboursInvalidLabelsDoNotCloseASite() {
+        run("web", "R.a.rule=PathPrefix(`/`)");
+        run("typo", "R.b.rule=Host(`a..test`)&&PathPrefix(`/x`) R.b.middlewares=m@file");
+        assertThat(routes()).containsExactly("web: */ (open to everybody)");
+    }
+
+    @Test
+    void theConfirmationNamesTheRequestsThatChangeContainers() {
+        run("hook", "R.c.rule=Host(`a.test`)&&Method(`POST`)");
+        assertThat(table.confirmationLines()).isEmpty();
+        run("web", RULE);
+        run("admin", "R.b.rule=Host(`a.test`)&&PathPrefix(`/admin`)");
+        assertThat(table.confirmationLines())
+                .hasSize(4)
+                .anyMatch(line -> line.contains("whole segments"))
+                .anyMatch(line -> line.contains("hook is not served"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=PathPrefix(`/x`) R.b.priority=100                  | add Host() to the rule of b
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.middlewares=m | write PathPrefix(`/x/`)
+            R.b.rule=Host(`a.test`,`b.test`) R.b.priority=1             | higher priority
+            """)
+    void aRouterThatTraefikWouldServeDifferentlyIsRefusedAndTheSiteIsNot(String labels, String words) {
+        run("tool", LAN + labels);
+        run("web", RULE);
+        assertThat(routes()).containsExactly("web: a.test/ (open to everybody)");
+        assertThat(table.result(now, true).problems().toString()).contains("router a of web", words);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`)                    | R.a.priority=1
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.priority=100   | R.a.middlewares=m
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x`) R.b.middlewares=m  | R.a.middlewares=m
+            R.b.rule=Host(`a.test`)&&PathPrefix(`/x/`) R.b.middlewares=m | R.a.priority=1
+            R.b.rule=Host(`b.test`)&&PathPrefix(`/x`) R.b.middlewares=m  | R.a.priority=1
+            R.b.rule=PathPrefix(`/`) R.b.priority=1                      | R.a.middlewares=m
+            """)
+    void containersShareAHostIfTraefikWouldRouteThemTheSameWay(String tool, String web) {
+        run("tool", LAN + tool);
+        run("web", RULE + web);
+        assertThat(routes()).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "scrimp.domains=a.test",
+                "scrimp.domain=a.test",
+                "scrimp.domains.0=a.test",
+                "scrimp.domains=a.test traefik.enable=false",
+                "scrimp.domains=a.test scrimp.filters.0.deny=::1",
+                "scrimp.enable=true traefik.enable=false",
+                "scrimp.paths=/x",
+                "scrimp.filters.9000.allow=0.0.0.0/0",
+                "scrimp.filters[9000].when.paths=/x",
+                "scrimp.port=81 R.a.service=a R.b.service=b R.b.rule=Host(`b.test`) traefik.http.services.a.loadbalancer.server.port=81 traefik.http.services.b.loadbalancer.server.port=80"
+            })
+    void aLabelThatWouldDropAMiddlewaresProtectionIsRefused(String labels) {
+        run("web", USER + LAN + labels);
+        assertRefused("traefik.http.routers.a.middlewares may restrict access");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "R.a.middlewares=login@file",
+                "R.a.Middlewares[0]=m M.m.forwardauth.address=SECRET",
+                "R.a.entrypoints=lan",
+                "R.a.tls.options=mtls@file",
+                "R.a.rule=Host(`a.test`)&&ClientIP(`10.0.0.0/8`)",
+                "R.a.rule=Host(`a.test`)&&!PathPrefix(`/admin`)",
+                "traefik.tcp.routers.a.middlewares=lan",
+                "traefik.frontend.auth.basic=SECRET",
+                "com.github.nginx-proxy.nginx-proxy.ssl_verify_client=on"
+            })
+    void anotherProxysRestrictionCountsEvenIfItsLabelsAreNotRead(String labels) {
+        table = new ContainerTable(ScriptedEngine.reading(), new TraefikConfirmation());
+        run("web", "scrimp.domains=a.test " + labels);
+        assertRefused("may restrict access");
+    }
+
+    @Test
+    void ownDomainsMayStandBesideLabelsThatRestrictNothing() {
+        run("web", USER + "M.m.compress=true R.a.entrypoints=websecure scrimp.domains=b.test");
+        assertThat(table.result(now, true).problems()).isEmpty();
+        assertThat(table.unreached()).hasSize(1);
+    }
+
+    @Test
+    void aProtectedRouterCannotBecomeARawPort() {
+        run(
+                "web",
+                USER
+                        + "M.m.basicauth.users=anna:$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP. scrimp.protocol=tcp scrimp.listen-port=8500");
+        assertRefused("tcp");
+    }
+
+    private void configure(String keys) throws Exception {
+        load("docker: {labels: traefik, " + keys + "}");
+    }
+
+    private void load(String text) throws Exception {
+        table = new ContainerTable(parse(text), new TraefikConfirmation());
+    }
+
+    private DockerConfig parse(String text) throws Exception {
+        var loading = new Loading.Factory(new ConfigSchema(List.of(new DockerSchema())));
+        ScrimpConfig config = loading.text(state, "scrimp.yaml", text).load().config();
+        return DockerConfig.of(config).orElseThrow();
+    }
+
+    private String advice() {
+        return table.result(now, true).problems().get(0).argument("advice");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            m        | M.m.forwardauth.address=x
+            M@docker | M.m.compress=true R.a.middlewares=m
+            m@file   | R.a.middlewares=M@file,errors@file
+            sso@file | M.m.chain.middlewares=errors@file,shared
+            """)
+    void aMappingAppliesOnlyToTheRoutersThatUseItsMiddleware(String name, String labels) throws Exception {
+        configure("middlewares: {errors@file: [], " + name + ": [{auth: {login: sso}}]}");
+        run("web", USER + "R.api.rule=Host(`a.test`)&&PathPrefix(`/api`) " + labels);
+        run("traefik", "M.shared.chain.middlewares=inner M.inner.chain.middlewares=sso@file");
+
+        assertThat(routes())
+                .containsExactly("web: a.test/ (only after a login)", "web: a.test/api (open to everybody)");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.middlewares=open@file                     | open@file has no translation
+            M.m.chain.middlewares=open,other              | other has no translation
+            M.m.chain.middlewares=m,m                     | circular chain
+            M.m.chain.middlewares=                        | empty name
+            R.a.middlewares=sso scrimp.domains=a.test     | may restrict access
+            R.a.middlewares=block scrimp.domains=a.test   | may restrict access
+            R.a.middlewares=sso R.b.rule=Host(`a.test`)   | match the same requests
+            """)
+    void aMappingOpensNothingElse(String labels, String words) throws Exception {
+        configure("middlewares: {open: [], sso: [{auth: {login: sso}}], block: [{when: {paths: /x}, respond: 403}]}");
+        run("web", USER + labels);
+
+        assertRefused(words);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "m: null",
+                "m: [{auth: null}]",
+                "m: [{deny: 'file:/list'}]",
+                "m: [{allow: private}], M@docker: []"
+            })
+    void aDoubtfulMappingIsAConfigurationError(String entries) {
+        assertThatThrownBy(() -> configure("middlewares: {" + entries + "}"))
+                .hasMessageContaining("docker.middlewares.");
+    }
+
+    @Test
+    void anIgnoredRedirectDoesNotBecomeAnOpenRoute() throws Exception {
+        configure("middlewares: {https@file: []}");
+        run("web", USER + LAN + "R.a.tls=true R.b.rule=Host(`b.test`) R.b.entrypoints=web R.b.middlewares=https@file");
+
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            M.m.errors.status=500                             | "m": []
+            M.m.buffering.maxRequestBodyBytes=0               | "m": []
+            M.m.buffering.maxRequestBodyBytes=2000            | "body-bytes": 2000
+            M.m.ratelimit.average=5 M.m.ratelimit.period=1m   | "requests": 5, "per": "1m"
+            M.m.compress.minResponseBodyBytes=1               | "compress": true
+            M.m.forwardauth.address=http://auth:4181          | /_oauth
+            """)
+    void theAdviceCanBePasted(String labels, String words) throws Exception {
+        run("web", USER + labels);
+        assertThat(advice()).contains(words);
+
+        load(advice().replaceFirst(" On each .*", "").replaceFirst("\\{", "{labels: traefik, "));
+        run("web", USER + labels);
+
+        assertThat(routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            http://server:80/api/verify?rd=https://auth.test/ | "application":"sso-server","headers"
+            http://portal/outpost.goauthentik.io/auth/traefik | "application":"sso-server","headers"
+            https://auth.test/verify                          | "application":"sso-server","headers"
+            http://server:81/verify                           | verify","headers"
+            https://a.test/verify                             | verify","headers"
+            http://server/verify?key=SECRET                   | LABEL","headers"
+            http://anna:SECRET@server/verify                  | LABEL","headers"
+            """)
+    void theAdviceNamesOnlyTheApplicationAtTheAddressOfTheLogin(String address, String words) {
+        run("web", USER);
+        run("wiki", "R.w.rule=Host(`wiki.example.com`) R.w.middlewares=m");
+        run(
+                "portal",
+                "R.p.rule=Host(`auth.test`) R.p.middlewares=other@file com.docker.compose.project=sso "
+                        + "com.docker.compose.service=server M.m.forwardauth.address=" + address);
+
+        assertThat(advice()).contains(words, "[\"*.example.com\",\"a.test\"]").doesNotContain("SECRET");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, false, true", "false, false, false", "true, true, false"})
+    void aWildcardOnTraefiksOwnContainerCoversTheOthers(boolean enabled, boolean inherited, boolean used)
+            throws Exception {
+        configure("traefik-wildcards: " + enabled);
+        run("web", "R.a.rule=Host(`a.example.com`)");
+        run("traefik", "scrimp.enable=false R.t.tls.domains[0].sans=example.com,*.example.com", inherited);
+
+        assertThat(table.confirmationLines().toString().contains("below *.example.com"))
+                .isEqualTo(used);
+    }
+
+    private static final String ENTRY_POINTS = "entrypoints: {web: [], websecure: [], Home: [{allow: 10.0.0.0/8}],"
+            + " homesec: [{allow: 10.0.0.0/8}], vpn: [{allow: 100.64.0.0/10}]}";
+    private static final String CONSTRAINT =
+            "constraint: {label: traefik.external=true, filters: [{allow: 10.0.0.0/8}]}";
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.entrypoints=homesec                                                          | only from 10.0.0.0/8
+            R.a.entrypoints=home,HomeSec,unknown                                             | only from 10.0.0.0/8
+            R.a.entrypoints=homesec,websecure                                                | open to everybody
+            R.a.entrypoints=web,vpn,homesec                                                  | open to everybody
+            R.a.tls=true                                                                     | open to everybody
+            R.a.entrypoints=homesec R.a.tls=true R.b.rule=Host(`a.test`) R.b.entrypoints=web | only from 10.0.0.0/8
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`) R.b.entrypoints=websecure        | open to everybody
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`,`b.test`) R.b.middlewares=r       | only from 10.0.0.0/8
+            R.a.entrypoints=homesec R.b.rule=Host(`b.test`) R.b.middlewares=r R.b.entrypoints=home | only from 10.0.0.0/8
+            """)
+    void aRouterGetsTheFiltersOfItsMostOpenEntryPoint(String labels, String exposure) throws Exception {
+        configure(ENTRY_POINTS);
+        run("web", RULE + "M.r.redirectscheme.scheme=https " + labels);
+        assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"R.a.tls=true", "R.a.entrypoints=web,websecure"})
+    void portEightyDoesNotOpenAPrivateHttpsPort(String labels) throws Exception {
+        configure("entrypoints: {web: [], websecure: [{allow: 10.0.0.0/8}]}");
+        run("web", RULE + labels);
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            R.a.entrypoints=homesec,vpn                                         | different filters
+            R.a.entrypoints=homesec scrimp.domains=a.test                       | may restrict access
+            R.a.entrypoints=homesec R.b.rule=Host(`a.test`) R.b.entrypoints=web | match the same requests
+            R.a.entrypoints=homsec R.b.rule=Host(`a.test`) R.b.entrypoints=web  | "homsec":[{"allow"
+            """)
+    void aDoubtfulEntryPointPublishesNothing(String labels, String words) throws Exception {
+        configure(ENTRY_POINTS);
+        run("web", RULE + labels);
+        assertThat(routes()).isEmpty();
+        assertThat(table.result(now, true).problems())
+                .singleElement()
+                .asString()
+                .contains(words);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "traefik.external=true, open to everybody",
+        "traefik.external=false, only from 10.0.0.0/8",
+        "traefik.external=ture, only from 10.0.0.0/8",
+        "traefik.External=true, only from 10.0.0.0/8",
+        "external=true, only from 10.0.0.0/8"
+    })
+    void onlyTheExactLabelOfTheConstraintMakesAContainerPublic(String label, String exposure) throws Exception {
+        configure(CONSTRAINT);
+        run("web", RULE + label);
+        assertThat(routes()).containsExactly("web: a.test/ (" + exposure + ")");
+    }
+
+    @Test
+    void anImageCannotMarkItselfAsPublic() throws Exception {
+        configure(CONSTRAINT);
+        var image = ScriptedEngine.container("web", "172.17.0.2", 80, "traefik.external=true");
+        var own = ScriptedEngine.container(
+                "web", "172.17.0.2", 80, "traefik.external=true", "traefik.http.routers.a.rule=Host(`a.test`)");
+        table.put(Container.of(own, Set.of()), Image.of(image, Set.of()), now);
+        assertThat(routes()).containsExactly(PROTECTED);
+    }
+
+    @Test
+    void otherUnknownLabelsAreStillRefused() throws Exception {
+        configure(CONSTRAINT);
+        run("web", RULE + "traefik.external=true traefik.internal=true");
+        assertRefused("{\"constraint\": {\"label\": \"NAME=VALUE\"");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "constraint: null",
+                "constraint: {label: a=b}",
+                "constraint: {label: a=b, filters: []}",
+                "constraint: {label: a=b, filters: [{compress: true}]}",
+                "constraint: {label: a=b, filters: [{alow: private}]}",
+                "constraint: {label: a, filters: [{allow: private}]}",
+                "constraint: {filters: [{allow: private}]}",
+                "entrypoints: null",
+                "entrypoints: {lan: null}",
+                "entrypoints: {lan: [{allow: null}]}",
+                "entrypoints: {lan: [{allow: private}], LAN: []}"
+            })
+    void anIncompleteSettingForPrivateContainersIsAConfigurationError(String setting) {
+        assertThatThrownBy(() -> configure(setting)).hasMessageContaining("docker." + setting.split(":", -1)[0]);
+    }
+
+    @Test
+    void aConfirmationEndsWithItsConstraint() throws Exception {
+        DockerConfig constrained = parse("docker: {labels: traefik, " + CONSTRAINT + "}");
+        new TraefikConfirmation(state).confirm(constrained);
+        assertThat(new TraefikConfirmation(state).isGiven(constrained)).isTrue();
+        assertThat(servedAfterStart()).isEmpty();
+    }
+
+    @Test
+    void aTransportIsAcceptedWithTheLabelFromItsHint() {
+        String labels = RULE + "traefik.http.services.s.loadbalancer.server.scheme=https"
+                + " traefik.http.services.s.loadbalancer.serversTransport=insecure@file ";
+        run("web", labels);
+        assertRefused("add the label scrimp.backend-tls.insecure=true");
+        run("web", labels + "scrimp.backend-tls.insecure=true");
+        assertThat(routes()).hasSize(1);
+    }
+
+    @Test
+    void theOptionsOfTheOldRedirectToHttpsAreIgnored() {
+        run("web", USER + "M.m.headers.SSLHost=a.test M.m.headers.SSLForceHost=true M.m.headers.SSLRedirect=true");
+        assertThat(routes()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "secHeaders, headers",
+        "default-headers, headers",
+        "auth-headers, auth",
+        "secured, allow",
+        "lan-headers, allow"
+    })
+    void aMiddlewareFromAFileIsTakenForARestrictionUnlessItsNameRulesThatOut(String name, String filter) {
+        run("web", RULE + "R.a.middlewares=" + name + "@file");
+        assertThat(advice()).contains("@file\": [{\"" + filter + "\"");
+    }
+
+    @Test
+    void authentiksOutpostSharesTheHostThatItProtects() throws Exception {
+        configure("middlewares: {m: [{auth: {login: sso}}]}");
+        run("web", USER);
+        run("outpost", "traefik.port=9000 R.o.rule=Host(`a.test`)&&PathPrefix(`/outpost.goauthentik.io/`)");
+
+        assertThat(routes()).hasSize(2).contains("web: a.test/ (only after a login)");
+    }
+}

@@ -1,0 +1,110 @@
+package io.scrimplb.app.platform.admin;
+
+import io.scrimplb.app.platform.admin.ResourceTable.Page;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Combines the admin pages common to all load balancers and backends with the resources specific to this process.
+ *
+ * @param workers generates pages that are too slow for the event loop
+ * @param resourceWorkers runs resource handlers, which may block
+ */
+record BuiltInPages(AdminSources sources, Executor workers, ResourceWorkers resourceWorkers) {
+    private static final Logger log = LoggerFactory.getLogger(BuiltInPages.class);
+    /** The page served at {@code /} by a process without a console. */
+    private static final String INDEX = """
+        <!doctype html>
+        <html lang="en"><head><meta charset="utf-8"><title>Scrimp LB</title></head>
+        <body><h1>Scrimp LB</h1><ul>
+        <li><a href="/api/v1/status">status</a></li>
+        <li><a href="/metrics">metrics</a></li>
+        <li><a href="/readyz">ready?</a></li>
+        <li><a href="/healthz">alive?</a></li>
+        <li><a href="/api/v1/openapi.json">the API</a></li>
+        </ul></body></html>
+        """;
+
+    List<Page> all() {
+        SharedPage metrics = shared("/metrics", "text/plain; version=0.0.4; charset=utf-8", sources.metrics());
+        SharedPage status = shared("/api/v1/status", "application/json", sources.status());
+        List<Page> pages = new ArrayList<>(List.of(
+                new Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
+                new Page("GET", "/readyz", Access.READ, request -> make(request.path(), this::ready)),
+                new Page("GET", "/metrics", Access.READ, request -> metrics),
+                new Page("GET", "/api/v1/status", Access.READ, request -> status)));
+        List<Resource> resources = new ArrayList<>(sources.resources());
+        if (resources.stream().noneMatch(resource -> resource.path().equals("/"))) {
+            pages.add(new Page(
+                    "GET",
+                    "/",
+                    Access.PUBLIC,
+                    request -> Reply.of("text/html; charset=utf-8", INDEX.getBytes(StandardCharsets.UTF_8))));
+        }
+        resources.forEach(resource -> pages.add(page(resource)));
+        ApiDescription description = new ApiDescription(pages);
+        pages.add(page(new Resource("GET", ApiDescription.PATH, Access.PUBLIC, request -> description.reply())));
+        return pages;
+    }
+
+    private SharedPage shared(String path, String contentType, AdminSources.PageWriter writer) {
+        return new SharedPage(
+                () -> make(path, () -> {
+                    ByteArrayOutputStream out = new ByteArrayOutputStream(16 * 1024);
+                    writer.write(out);
+                    return Reply.of(contentType, out.toByteArray());
+                }),
+                workers);
+    }
+
+    private Page page(Resource resource) {
+        return new Page(resource.method(), resource.path(), resource.access(), request -> answer(resource, request));
+    }
+
+    private HandlerResult answer(Resource resource, AdminRequest request) {
+        return (HandlerResult.Later) client -> resourceWorkers.execute(
+                request.caller(), request.body().length, () -> answer(resource, request, client));
+    }
+
+    private static void answer(Resource resource, AdminRequest request, Consumer<Reply> client) {
+        CompletableFuture<Reply> reply;
+        try {
+            reply = resource.handler().answerLater(request);
+        } catch (RuntimeException | IOException | Error e) {
+            reply = CompletableFuture.failedFuture(e);
+        }
+        var unused =
+                reply.exceptionally(failure -> failed(request.path(), failure)).thenAccept(client);
+    }
+
+    private static Reply failed(String path, Throwable cause) {
+        log.error("admin: {} could not be answered; please report this", path, cause);
+        return Reply.text(500, "internal error; see the log");
+    }
+
+    @FunctionalInterface
+    private interface PageSupplier {
+        Reply make() throws IOException;
+    }
+
+    private static Reply make(String path, PageSupplier maker) {
+        try {
+            return maker.make();
+        } catch (RuntimeException | IOException | Error e) {
+            return failed(path, e);
+        }
+    }
+
+    private Reply ready() {
+        List<String> reasons = sources.notReady().get();
+        return reasons.isEmpty() ? Reply.text(200, "ready") : Reply.text(503, String.join("\n", reasons));
+    }
+}

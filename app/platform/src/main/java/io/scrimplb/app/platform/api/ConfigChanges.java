@@ -1,0 +1,111 @@
+package io.scrimplb.app.platform.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.store.ConfigStore;
+import io.scrimplb.app.platform.store.Configuration;
+import io.scrimplb.app.platform.store.ConfigurationRules;
+import io.scrimplb.app.platform.store.Document;
+import io.scrimplb.app.platform.store.DocumentContent;
+import io.scrimplb.app.platform.store.DocumentKey;
+import io.scrimplb.app.platform.store.Edit;
+import io.scrimplb.app.platform.store.Revision;
+import io.scrimplb.app.platform.store.SaveResult;
+import io.scrimplb.app.platform.store.StoreException;
+import io.scrimplb.io.Json;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Saves or validates a change to a configuration document and builds the API response. Thread-safe. */
+record ConfigChanges(ConfigStore store, ConfigurationRules rules) {
+    private record Preview(String message, List<JsonDiff> changes) {}
+
+    /**
+     * Returns the revision required by {@code If-Match}, or empty if the header is absent or {@code *}.
+     *
+     * @throws StoreException if the header is {@code *} and the document does not exist
+     */
+    Optional<String> expected(AdminRequest request, DocumentKey key) throws StoreException {
+        if (request.ifMatch().isEmpty()) {
+            return Optional.empty();
+        }
+        String tag = request.ifMatch().get().strip();
+        if (tag.equals("*")) {
+            if (store.current().content(key).isEmpty()) {
+                throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + key);
+            }
+            return Optional.empty();
+        }
+        return Optional.of(tag.replaceFirst("^W/", "").replace("\"", ""));
+    }
+
+    /**
+     * Returns the revision ID that {@code save} needs to detect concurrent edits. Pass it as the {@code expected}
+     * argument.
+     *
+     * @param read the revision that the caller read, or empty if the document did not exist
+     * @throws StoreException if the request's {@code If-Match} header names a different revision
+     */
+    Optional<String> basis(AdminRequest request, DocumentKey key, Optional<Revision> read) throws StoreException {
+        Edit.checkExpected(key, expected(request, key), read);
+        return Optional.of(read.map(Revision::id).orElse(Edit.NO_DOCUMENT));
+    }
+
+    /**
+     * Saves a change to a configuration document, or only validates it if the request has {@code dry-run=true}.
+     *
+     * @param content the new document as a JSON object, or empty to delete the document
+     * @param expected if present, the change fails unless the document's current revision has this id; see {@link
+     *     Edit#expected}
+     */
+    Reply save(AdminRequest request, DocumentKey key, Optional<String> content, Optional<String> expected)
+            throws StoreException {
+        Edit edit = new Edit(
+                key,
+                content,
+                expected,
+                request.caller().name(),
+                request.parameter("comment").orElse(""));
+        if (request.isDryRun()) {
+            Configuration before = store.current();
+            Configuration candidate = before.with(candidate(edit, before));
+            // A dry run is not saved, so the store does not validate it. Run the same checks here, so that a dry run
+            // reports the same errors as a real change.
+            Edit.checkExpected(
+                    key,
+                    expected,
+                    Optional.ofNullable(before.documents().get(key)).map(Document::current));
+            List<String> problems = rules.newProblems(before, candidate);
+            if (!problems.isEmpty()) {
+                throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
+            }
+            return dryRun(before, candidate, key);
+        }
+        SaveResult saved = store.save(edit);
+        if (!rules.awaitInForce()) {
+            return Reply.text(
+                    504, "the change was saved, but is not in effect yet; check 'scrimp status' for the reason");
+        }
+        return ReplicatedReply.of(saved.replication(), RevisionJson.of(saved.revision()))
+                .with("ETag", RevisionJson.tag(saved.revision()));
+    }
+
+    private static Revision candidate(Edit edit, Configuration before) {
+        List<Revision> parents = Optional.ofNullable(before.documents().get(edit.key())).map(Document::current).stream()
+                .toList();
+        Optional<String> content =
+                edit.content().map(text -> DocumentContent.read(text).toString());
+        return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());
+    }
+
+    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key) {
+        List<JsonDiff> changes = JsonDiff.between(content(before, key), content(candidate, key));
+        return Reply.jsonLine(200, new Preview("valid; nothing was changed", changes));
+    }
+
+    private static ObjectNode content(Configuration configuration, DocumentKey key) {
+        return configuration.content(key).map(DocumentContent::read).orElseGet(Json::object);
+    }
+}

@@ -1,0 +1,343 @@
+package io.scrimplb.app.platform.api;
+
+import io.scrimplb.app.platform.admin.Access;
+import io.scrimplb.app.platform.admin.AdminRequest;
+import io.scrimplb.app.platform.admin.Reply;
+import io.scrimplb.app.platform.admin.RequestRefusedException;
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.RoutingHints;
+import io.scrimplb.app.platform.config.TlsConfig;
+import io.scrimplb.app.platform.config.TokenFlags;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.platform.peers.Replication;
+import io.scrimplb.app.platform.process.ContainerBridges;
+import io.scrimplb.app.platform.store.credentials.AccessControl;
+import io.scrimplb.app.platform.store.credentials.IssuedCredential;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.Json;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.membership.trust.SecretException;
+import io.scrimplb.seed.Seed;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The admin resources for invitations, tokens, revocation and rotation of the cluster secret. Thread-safe. */
+public record CredentialResources(AccessControl access, Supplier<LoadedConfig> loaded) {
+    public static final String TOKENS = "/api/v1/tokens";
+    public static final String INVITATIONS = "/api/v1/invitations";
+
+    /** In the host's network, the new member has the machine's name and address, and reaches all its containers. */
+    private static final String DOCKER_RUN = "docker run -d --name scrimp --restart unless-stopped --stop-timeout 40"
+            + " --network host --user root -v /var/run/docker.sock:/var/run/docker.sock -v scrimp:/data" + " -e "
+            + Installation.CONTAINER_VARIABLE + "=scrimp scrimp-lb ";
+
+    private static final int WAIT_SECONDS = 10;
+    private static final String DEFAULT_TTL = "1h";
+
+    /** A request for an invitation. Each value has the syntax of the corresponding flag of {@code scrimp invite}. */
+    private record InvitationRequest(
+            Optional<String> name,
+            Optional<String> role,
+            Optional<String> domains,
+            Optional<String> ports,
+            Optional<String> addresses,
+            Optional<String> ttl,
+            Optional<String> hosts) {}
+
+    /** A request to list a token that {@code scrimp token create} has signed. */
+    @Json.EmptyIfMissing
+    public record Registration(String token, String name) {}
+
+    /** A request to revoke the credential with this name or id. */
+    @Json.EmptyIfMissing
+    public record Revocation(String name) {}
+
+    /** The response to {@code GET /api/v1/tokens}. */
+    public record Tokens(List<Token> tokens) {}
+
+    /**
+     * An entry in the list of tokens.
+     *
+     * @param kind {@code token}, {@code invitation}, {@code link} or {@code session}
+     */
+    public record Token(String id, String name, String kind, String role, Optional<Instant> expires, Claims limits) {}
+
+    /**
+     * The response for a new invitation.
+     *
+     * @param command the command to run on the invited machine
+     * @param dockerCommand the command to run instead if that machine has only Docker
+     * @param hosts the addresses at which that machine looks for the load balancers
+     * @param warnings what must be copied to that machine before the command is run
+     */
+    public record Invited(
+            String invitation,
+            String command,
+            String dockerCommand,
+            String id,
+            Instant expires,
+            List<String> hosts,
+            List<String> warnings) {}
+
+    /**
+     * The response to a revocation.
+     *
+     * @param rotated whether the cluster secret was rotated because the revoked member knew it
+     */
+    public record Revoked(String revoked, boolean rotated) {}
+
+    private static final List<String> KEYS_TO_COPY = List.of(
+            "logins",
+            "console",
+            "auto-ban",
+            "trusted-proxies",
+            "identity-proxies",
+            "allowed-domains",
+            "allowed-listen-ports",
+            "static-backends");
+
+    public List<Resource> resources() {
+        return List.of(
+                new Resource("GET", TOKENS, Access.READ, request -> tokens()),
+                post(TOKENS, this::register),
+                post(INVITATIONS, this::invite),
+                post("/api/v1/revocations", this::revoke),
+                post("/api/v1/secret/rotate", request -> rotate()));
+    }
+
+    @FunctionalInterface
+    private interface Change {
+        CompletableFuture<Reply> make(AdminRequest request) throws RequestRefusedException, SecretException;
+    }
+
+    private Resource post(String path, Change change) {
+        return new Resource("POST", path, Access.OPERATE, request -> {
+            try {
+
+                return change.make(request).get(WAIT_SECONDS, TimeUnit.SECONDS);
+
+            } catch (IllegalArgumentException | SecretException e) {
+                return Reply.text(400, String.valueOf(e.getMessage()));
+            } catch (ExecutionException e) {
+                return failure(e);
+            } catch (TimeoutException e) {
+                return Reply.text(
+                        504,
+                        "timed out after " + WAIT_SECONDS
+                                + " s, so it is not known whether the request took effect; check 'scrimp members'"
+                                + " before you try again");
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                return Reply.text(
+                        504, "this load balancer is shutting down; check 'scrimp members' on another load balancer");
+            }
+        });
+    }
+
+    private static Reply failure(ExecutionException failed) throws IOException {
+        Throwable cause = failed.getCause();
+        if (cause instanceof AccessControl.RefusedException || cause instanceof IllegalArgumentException) {
+            return Reply.text(
+                    cause instanceof IllegalArgumentException ? 400 : 409, String.valueOf(cause.getMessage()));
+        }
+        if (cause instanceof IOException disk) {
+            return Reply.text(
+                    507,
+                    "the secret was not changed, because a new one cannot be saved in state-dir: "
+                            + IoErrorText.text(disk));
+        }
+        if (cause instanceof RejectedExecutionException) {
+            return Reply.text(503, "this load balancer is shutting down; try another load balancer");
+        }
+        throw new IOException(failed);
+    }
+
+    private Reply tokens() {
+        List<Token> tokens = new ArrayList<>();
+        for (IssuedCredential issued : access.directory().tokens()) {
+            String kind = switch (issued.kind()) {
+                case INVITATION -> "invitation";
+                case TICKET -> "link";
+                case SESSION -> "session";
+                default -> "token";
+            };
+            tokens.add(new Token(issued.id(), issued.name(), kind, issued.role(), issued.expires(), issued.claims()));
+        }
+        return Reply.jsonLine(200, new Tokens(tokens));
+    }
+
+    /**
+     * Creates an invitation for a new machine. Callers that have only an API token are refused. They could redeem the
+     * invitation themselves to obtain the cluster secret, and so keep access after their token expires.
+     */
+    private CompletableFuture<Reply> invite(AdminRequest request) throws RequestRefusedException {
+        if (!request.caller().ownsProcess()) {
+            return CompletableFuture.completedFuture(Reply.text(
+                    403,
+                    "creating an invitation requires the admin-token or the link from 'scrimp"
+                            + " console'; alternatively, run 'scrimp invite' on a load balancer"));
+        }
+        InvitationRequest body = request.exactJson(InvitationRequest.class);
+        Role role = TokenFlags.memberRole(body.role().orElse(IssuedCredential.BACKEND));
+        if (role == Role.LOAD_BALANCER
+                && Stream.of(body.domains(), body.ports(), body.addresses()).anyMatch(Optional::isPresent)) {
+            throw new IllegalArgumentException(
+                    "domains, ports and addresses can be restricted only for a backend, not for a load" + " balancer");
+        }
+        Duration ttl = TokenFlags.ttl(body.ttl().orElse(DEFAULT_TTL));
+        Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
+        return access.invite(
+                        body.name().orElse(""),
+                        role,
+                        TokenFlags.claims(body.domains(), body.ports(), body.addresses()),
+                        ttl,
+                        hosts(role, body.hosts()))
+                .thenApply(made -> {
+                    String invitation = made.result().reveal();
+                    String arguments = IssuedCredential.label(role) + " --join " + invitation;
+                    List<String> warnings = List.of();
+                    if (role == Role.LOAD_BALANCER) {
+                        TlsConfig tls = loaded.get().config().loadBalancer().tls();
+                        arguments += acmeFlag(tls.ordering());
+                        warnings = Stream.concat(settingsWarning(loaded.get()).stream(), httpsWarnings(tls).stream())
+                                .toList();
+                    }
+                    List<String> hosts = made.result().addresses().stream()
+                            .map(Seed::hostPort)
+                            .toList();
+                    String command = (Installation.CURRENT == Installation.JAR
+                                    ? Installation.JAR
+                                    : Installation.PACKAGE)
+                            .command(arguments);
+                    String dockerCommand = DOCKER_RUN + arguments + " --docker";
+                    return ReplicatedReply.of(
+                            made.replication(),
+                            new Invited(
+                                    invitation,
+                                    command,
+                                    dockerCommand,
+                                    made.result().id(),
+                                    end,
+                                    hosts,
+                                    warnings));
+                });
+    }
+
+    /** Returns the addresses for an invitation, or an empty list to use the advertised addresses. */
+    private List<Seed> hosts(Role role, Optional<String> given) {
+        LoadedConfig config = loaded.get();
+        if (!ContainerBridges.IS_BRIDGED || config.isSet("advertise-address") || config.isSet("resolver")) {
+            return given.map(TokenFlags::hosts).orElse(List.of());
+        }
+        String unknown = "this container does not know the address of its machine; ";
+        if (role == Role.LOAD_BALANCER) {
+            throw new IllegalArgumentException(unknown + "set SCRIMP_ADVERTISE_ADDRESS to it, and publish port 9999");
+        }
+        Stream<String> consoleDomains = config.config().loadBalancer().sections(RoutingHints.class).stream()
+                .flatMap(hints -> hints.consoleDomain().stream());
+        return TokenFlags.hosts(
+                given.or(consoleDomains::findFirst)
+                        .orElseThrow(
+                                () -> new IllegalArgumentException(
+                                        unknown
+                                                + "publish port 9999, and run 'scrimp invite --host HOST' with the machine's address or one of your domains")));
+    }
+
+    /**
+     * Returns the flag without which an invited load balancer would serve this one's HTTPS sites as plain HTTP. The
+     * result is empty if another CA is configured, because the flag alone would select Let's Encrypt.
+     */
+    static String acmeFlag(TlsConfig.Ordering ordering) {
+        if (ordering.email().isEmpty() || ordering.authorityHost().isPresent()) {
+            return "";
+        }
+        return " --acme " + QuotedText.forShell(ordering.email().get());
+    }
+
+    /** Names the settings of this load balancer's file that decide who is served, and which a new one lacks. */
+    static Optional<String> settingsWarning(LoadedConfig config) {
+        List<String> keys = new ArrayList<>(config.setAmong(ApplicationDefaults.ACCESS_KEYS));
+        keys.addAll(config.setAmong(KEYS_TO_COPY));
+        String consequence =
+                config.config().loadBalancer().defaults().fileAccessHashes().isEmpty()
+                        ? ""
+                        : " It answers every request with 503 until it has the access rules for all applications,"
+                                + " which you can also share in the document defaults/applications.";
+        return Optional.of("Configuration files are not shared, so first copy these settings to the new load balancer: "
+                        + String.join(", ", keys) + "." + consequence)
+                .filter(warning -> !keys.isEmpty());
+    }
+
+    /** Describes the HTTPS settings that the command cannot carry, because they may involve secrets and files. */
+    private static List<String> httpsWarnings(TlsConfig tls) {
+        List<String> warnings = new ArrayList<>();
+        tls.ordering()
+                .authorityHost()
+                .ifPresent(
+                        host -> warnings.add("The new load balancer cannot serve HTTPS with certificates from " + host
+                                + " unless you first copy the setting 'acme' to it, along with any"
+                                + " files and secrets that the setting refers to."
+                                + " If you start this load balancer with --acme, add that flag as well."));
+        if (!tls.certificates().isEmpty()) {
+            List<String> files = tls.certificates().stream()
+                    .flatMap(certificate -> Stream.of(certificate.chain(), certificate.key()))
+                    .map(file -> file.toAbsolutePath().toString())
+                    .distinct()
+                    .toList();
+            warnings.add("The new load balancer cannot serve HTTPS with your own certificates unless you first copy"
+                    + " the setting 'certificates' (or 'tls-chain-location' and"
+                    + " 'tls-key-location') and these files to it: "
+                    + String.join(", ", files));
+        }
+        return warnings;
+    }
+
+    /** Adds a token signed by {@code scrimp token create} to the list of issued tokens. */
+    private CompletableFuture<Reply> register(AdminRequest request) throws RequestRefusedException, SecretException {
+        Registration body = request.json(Registration.class);
+        String text = body.token();
+        CompletableFuture<Optional<Replication>> listed;
+        if (text.startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
+            listed = access.register(access.verify(text)
+                    .orElseThrow(() -> new IllegalArgumentException("the token does not belong to this cluster")));
+        } else {
+            listed = access.register(JoinToken.parse(text), body.name());
+        }
+        return listed.thenApply(replication -> replication
+                .map(stored -> ReplicatedReply.of(stored, Json.object()))
+                .orElseGet(() -> Reply.message("the token is already listed")));
+    }
+
+    private CompletableFuture<Reply> revoke(AdminRequest request) throws RequestRefusedException {
+        String name = request.json(Revocation.class).name();
+        if (name.isEmpty()) {
+            throw new IllegalArgumentException("specify what to revoke, as in {\"name\": \"web1\"}");
+        }
+        return access.revoke(name)
+                .thenApply(done -> ReplicatedReply.of(
+                        done.replication(),
+                        new Revoked(done.result().what(), done.result().rotated())));
+    }
+
+    private CompletableFuture<Reply> rotate() {
+        return access.rotate().thenApply(replication -> ReplicatedReply.of(replication, Json.object()));
+    }
+}

@@ -1,0 +1,183 @@
+package io.scrimplb.app.platform.certificates;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.PolledFile;
+import io.scrimplb.app.platform.process.Worker;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Polls the configured certificate files every few seconds and updates the {@link CertificateRegistry}. It also logs a
+ * warning when any certificate in the registry is about to expire. Thread-safe.
+ */
+public final class CertificateFileWatcher implements AutoCloseable {
+    /**
+     * The poll interval, and thus the maximum delay until a replaced file takes effect. The cost of reading a few
+     * kilobytes this often is negligible.
+     */
+    static final Duration INTERVAL = Duration.ofSeconds(3);
+
+    /**
+     * With no certificate files to watch, we poll 20 times less often. That is enough for warning about expiring
+     * certificates.
+     */
+    private static final int WITHOUT_FILES = 20;
+
+    private static final Logger log = LoggerFactory.getLogger(CertificateFileWatcher.class);
+
+    private final CertificateRegistry registry;
+    private final Duration interval;
+    private Map<CertificateFile, WatchedCertificate> watched = Map.of();
+    private Set<String> loggedDates = Set.of();
+    private final Worker worker = Worker.named("certificates");
+    private Worker.Scheduled polls = Worker.Scheduled.NONE;
+
+    public CertificateFileWatcher(CertificateRegistry registry) {
+        this(registry, INTERVAL);
+    }
+
+    CertificateFileWatcher(CertificateRegistry registry, Duration interval) {
+        this.registry = registry;
+        this.interval = interval;
+    }
+
+    /**
+     * Replaces the set of watched files and reads them immediately. If a file's new content is unusable, the previous
+     * certificate stays in use.
+     */
+    public synchronized void follow(List<CertificateFile> files) {
+        Map<CertificateFile, WatchedCertificate> next = new LinkedHashMap<>();
+        files.forEach(file -> next.put(file, watched.getOrDefault(file, new WatchedCertificate(file))));
+        watched = next;
+        poll(true);
+        // Start the timer even if there are no files to watch. The same timer logs the expiry warnings for all
+        // certificates, including those obtained through ACME.
+        polls.cancel();
+        polls = worker.repeat(files.isEmpty() ? interval.multipliedBy(WITHOUT_FILES) : interval, this::tick);
+    }
+
+    private synchronized void tick() {
+        poll(false);
+    }
+
+    private void poll(boolean atOnce) {
+        watched.values().forEach(certificate -> certificate.poll(atOnce));
+        registry.replace(
+                CertificateSource.FILE,
+                watched.values().stream().map(WatchedCertificate::entry).toList());
+        logDates();
+    }
+
+    /** Warns about problems with certificate dates, such as an upcoming expiry. Each warning is logged only once. */
+    private void logDates() {
+        Set<String> now = new HashSet<>();
+        for (CertificateStatus status : registry.status()) {
+            status.dateProblem().ifPresent(problem -> {
+                String line = problem.sentence();
+                if (now.add(line) && !loggedDates.contains(line)) {
+                    log.warn("certificate {}: {}", status.name(), problem.message());
+                }
+            });
+        }
+        loggedDates = now;
+    }
+
+    @Override
+    public void close() {
+        worker.close();
+    }
+
+    /**
+     * Tracks the files of one certificate. Changes are detected by comparing content, because timestamps and links do
+     * not reveal every change. Not thread-safe.
+     *
+     * <p>When a certificate is replaced, the chain and the key are written one after the other. Mismatched files are
+     * therefore reported as broken only if they are unchanged at the next poll.
+     */
+    private static final class WatchedCertificate {
+        private final CertificateFile file;
+        /** A version is the fingerprint of the files, or the error message if they cannot be read. */
+        private final PolledFile<String> polled = new PolledFile<>();
+
+        private @Nullable CertificateSpec inUse;
+        private @Nullable String problem;
+
+        WatchedCertificate(CertificateFile file) {
+            this.file = file;
+        }
+
+        /**
+         * Reads the certificate's files. Error reports wait for a second poll, in case a file is still being written.
+         *
+         * @param atOnce true to report errors immediately, as at startup
+         */
+        void poll(boolean atOnce) {
+            CertificateFileContent content;
+            try {
+                content = CertificateFileContent.read(file);
+            } catch (CertificateFileException e) {
+                polled.observe(String.valueOf(e.getMessage()));
+                reportBroken(e, atOnce);
+                return;
+            }
+            polled.observe(content.fingerprint());
+            if (polled.hasChanged()) {
+                try {
+                    use(content.parse());
+                } catch (CertificateFileException e) {
+                    reportBroken(e, atOnce);
+                }
+            }
+        }
+
+        private void use(CertificateFileContent.Usable usable) {
+            polled.markHandled();
+            problem = null;
+            boolean renewed = inUse != null && !inUse.equals(usable.certificate());
+            inUse = usable.certificate();
+            log.info(
+                    "certificate {}: {} {} until {}",
+                    file.name(),
+                    renewed ? "changed, now for" : "for",
+                    CertificateNames.hosts(inUse.chain().get(0)),
+                    inUse.chain().get(0).getNotAfter().toInstant());
+            usable.notes().forEach(note -> log.warn("certificate {}: {}", file.name(), note));
+        }
+
+        private void reportBroken(CertificateFileException cause, boolean atOnce) {
+            if (!polled.hasChanged() || !(atOnce || polled.isSettled())) {
+                return;
+            }
+            polled.markHandled();
+            problem = cause.file().equals(file.chain()) ? cause.reason() : cause.getMessage();
+            log.warn(
+                    "certificate {}: {}; {}; the file is read again when it changes",
+                    file.name(),
+                    problem,
+                    inUse == null
+                            ? "this certificate is ignored, so clients get another certificate or a self-signed one"
+                            : "the previous certificate stays in use");
+        }
+
+        CertificateEntry entry() {
+            return new CertificateEntry(
+                    file.name(),
+                    Optional.ofNullable(inUse),
+                    problem == null
+                            ? Optional.empty()
+                            : Optional.of(
+                                    PlatformProblem.CERTIFICATE_FILE_INVALID.about(file.name(), arg("error", problem))));
+        }
+    }
+}

@@ -1,0 +1,248 @@
+package io.scrimplb.app.platform.certificates;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ChallengeSpec;
+import java.security.cert.X509Certificate;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds this load balancer's certificates, grouped by source, and its ACME challenges. A source always replaces all of
+ * its certificates at once. The proxy is notified of every change. Thread-safe.
+ */
+public final class CertificateRegistry {
+    /**
+     * The remaining lifetime at which the expiry warning begins. Automatic certificates are normally renewed before
+     * then.
+     */
+    static final Duration NEAR_END = Duration.ofDays(14);
+    /**
+     * Expiry warnings are limited to the last fifth of a certificate's lifetime. Otherwise, a six-day certificate
+     * triggers a warning from its first day.
+     */
+    private static final int NEAR_PART = 5;
+
+    private static final String SELF_SIGNED = "self-signed";
+    /**
+     * Validity period of the self-signed fallback certificate. It is never renewed, so it has to outlast the process.
+     */
+    private static final Duration SELF_SIGNED_LIFETIME = Duration.ofDays(3650);
+    /** How far to backdate the self-signed certificate, in case a client's clock is slow. */
+    private static final Duration SELF_SIGNED_BEFORE = Duration.ofDays(1);
+
+    /**
+     * Maximum number of hosts that the status lists per certificate. A CA issues certificates for at most 100 names.
+     */
+    private static final int MAX_HOSTS = 100;
+
+    private final Clock clock;
+    private final Map<CertificateSource, List<CertificateEntry>> entries = new EnumMap<>(CertificateSource.class);
+    private List<ChallengeSpec> challenges = List.of();
+    /** The certificates most recently passed to the listener. */
+    private List<CertificateSpec> shown = List.of();
+
+    private List<CertificateSpec> shownLocal = List.of();
+    private boolean localRootPublished;
+
+    private @Nullable CertificateSpec selfSigned;
+    private @Nullable Consumer<TlsMaterial> listener;
+
+    public CertificateRegistry(Clock clock) {
+        this.clock = clock;
+    }
+
+    /**
+     * Sets the listener and calls it immediately. Later changes are reported in order, each on the thread that made the
+     * change. The listener must not block.
+     */
+    public synchronized void listen(Consumer<TlsMaterial> newListener) {
+        listener = newListener;
+        notifyListeners();
+    }
+
+    /**
+     * Replaces one source's certificates, and notifies the listener if the combined list has changed. An expiry can
+     * also count as a change, because expired certificates are listed last.
+     */
+    public synchronized void replace(CertificateSource origin, List<CertificateEntry> now) {
+        entries.put(origin, List.copyOf(now));
+        TlsMaterial next = snapshot();
+        if (!next.certificates().equals(shown) || !next.local().equals(shownLocal)) {
+            notifyListeners();
+        }
+    }
+
+    public synchronized void setChallenges(Collection<ChallengeSpec> now) {
+        List<ChallengeSpec> next = List.copyOf(now);
+        if (!next.equals(challenges)) {
+            challenges = next;
+            notifyListeners();
+        }
+    }
+
+    public synchronized TlsMaterial material() {
+        return snapshot();
+    }
+
+    /**
+     * Returns the status of all certificates, including those that are wanted but have not been loaded or issued.
+     * Certificates from files come first.
+     */
+    public synchronized List<CertificateStatus> status() {
+        Instant now = clock.instant();
+        List<CertificateStatus> shown = new ArrayList<>();
+        entries.forEach((origin, list) -> list.forEach(entry -> shown.add(status(origin, entry, now))));
+        if (selfSigned != null && snapshot().certificates().isEmpty() && shownLocal.isEmpty()) {
+            shown.add(status(CertificateSource.SELF_SIGNED, CertificateEntry.of(selfSigned), now));
+        }
+        return shown;
+    }
+
+    /** Returns the hosts covered by the unexpired certificates from the given source. */
+    public Set<String> hostsOfValid(CertificateSource origin) {
+        Instant now = clock.instant();
+        List<CertificateSpec> there;
+        synchronized (this) {
+            there = working(entries.getOrDefault(origin, List.of()));
+        }
+        Set<String> hosts = new HashSet<>();
+        for (CertificateSpec certificate : there) {
+            X509Certificate leaf = certificate.chain().get(0);
+            if (now.isBefore(leaf.getNotAfter().toInstant())) {
+                hosts.addAll(CertificateNames.hosts(leaf));
+            }
+        }
+        return hosts;
+    }
+
+    /** Records that an operator has fetched the root of the local CA. */
+    public synchronized void markLocalRootPublished() {
+        if (!localRootPublished) {
+            localRootPublished = true;
+            notifyListeners();
+        }
+    }
+
+    private void notifyListeners() {
+        TlsMaterial now = snapshot();
+        shown = now.certificates();
+        shownLocal = now.local();
+        if (listener != null) {
+            listener.accept(now);
+        }
+    }
+
+    private TlsMaterial snapshot() {
+        List<CertificateSpec> certificates = new ArrayList<>();
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.FILE, List.of())));
+        certificates.addAll(working(entries.getOrDefault(CertificateSource.ACME, List.of())));
+        return new TlsMaterial(
+                expiredLast(certificates, clock.instant()),
+                working(entries.getOrDefault(CertificateSource.LOCAL_CA, List.of())),
+                localRootPublished,
+                challenges,
+                this::selfSigned);
+    }
+
+    /**
+     * Moves expired certificates to the end, so that valid certificates are preferred. An expired certificate is
+     * dropped if valid certificates cover all of its hosts. Otherwise it is kept, and clients can decide whether to
+     * accept it.
+     */
+    private static List<CertificateSpec> expiredLast(List<CertificateSpec> certificates, Instant now) {
+        List<CertificateSpec> expired = certificates.stream()
+                .filter(certificate ->
+                        !now.isBefore(certificate.chain().get(0).getNotAfter().toInstant()))
+                .toList();
+        if (expired.isEmpty()) {
+            return certificates;
+        }
+        List<CertificateSpec> kept = new ArrayList<>(certificates);
+        kept.removeAll(expired);
+        Set<String> valid = new HashSet<>();
+        for (CertificateSpec certificate : kept) {
+            X509Certificate leaf = certificate.chain().get(0);
+            if (!now.isBefore(leaf.getNotBefore().toInstant())) {
+                valid.addAll(CertificateNames.hosts(leaf));
+            }
+        }
+        for (CertificateSpec certificate : expired) {
+            List<String> hosts = CertificateNames.hosts(certificate.chain().get(0));
+            if (hosts.isEmpty() || !hosts.stream().allMatch(host -> CertificateNames.covers(valid, host))) {
+                kept.add(certificate);
+            }
+        }
+        return kept;
+    }
+
+    private static List<CertificateSpec> working(List<CertificateEntry> list) {
+        return list.stream()
+                .map(CertificateEntry::certificate)
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private synchronized CertificateSpec selfSigned() {
+        CertificateSpec created = selfSigned;
+        if (created == null) {
+            Instant now = clock.instant();
+            created = SelfSignedCertificate.make(
+                    SELF_SIGNED,
+                    "Scrimp LB, self-signed",
+                    "self-signed.invalid",
+                    now.minus(SELF_SIGNED_BEFORE),
+                    now.plus(SELF_SIGNED_LIFETIME),
+                    none -> {});
+            selfSigned = created;
+        }
+        return created;
+    }
+
+    private static CertificateStatus status(CertificateSource origin, CertificateEntry entry, Instant now) {
+        Problem problem = entry.problem().orElse(null);
+        if (entry.certificate().isEmpty()) {
+            return new CertificateStatus(entry.name(), origin, List.of(), null, null, problem, null);
+        }
+        X509Certificate leaf = entry.certificate().get().chain().get(0);
+        return new CertificateStatus(
+                entry.name(),
+                origin,
+                CertificateNames.hosts(leaf).stream().limit(MAX_HOSTS).toList(),
+                leaf.getNotBefore().toInstant(),
+                leaf.getNotAfter().toInstant(),
+                problem,
+                dateProblem(entry.name(), leaf, now).orElse(null));
+    }
+
+    /** Returns a warning if the certificate has expired, expires soon or is not yet valid. */
+    public static Optional<Problem> dateProblem(String name, X509Certificate leaf, Instant now) {
+        Instant start = leaf.getNotBefore().toInstant();
+        Instant end = leaf.getNotAfter().toInstant();
+        if (now.isBefore(start)) {
+            return Optional.of(PlatformProblem.CERTIFICATE_NOT_YET_VALID.about(name, arg("time", start)));
+        }
+        if (!now.isBefore(end)) {
+            return Optional.of(PlatformProblem.CERTIFICATE_EXPIRED.about(name, arg("time", end)));
+        }
+        Duration fifth = Duration.between(start, end).dividedBy(NEAR_PART);
+        Instant near = end.minus(fifth.compareTo(NEAR_END) < 0 ? fifth : NEAR_END);
+        return now.isBefore(near)
+                ? Optional.empty()
+                : Optional.of(PlatformProblem.CERTIFICATE_EXPIRING.about(name, arg("time", end)));
+    }
+}

@@ -1,0 +1,173 @@
+package io.scrimplb.app.platform.cluster;
+
+import io.scrimplb.app.platform.config.ClusterConfig;
+import io.scrimplb.app.platform.config.ScrimpConfig;
+import io.scrimplb.app.platform.config.load.LoadedConfig;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.io.IpLiteral;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Role;
+import io.scrimplb.seed.address.AddressException;
+import io.scrimplb.seed.address.AddressResolver;
+import io.scrimplb.seed.address.HostAddresses;
+import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.Inet6Address;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The bind address and advertised address of a member's cluster port.
+ *
+ * @param bind the address to bind; may be a wildcard only in a cluster with a secret
+ * @param port 0 to 65535; 0 selects an ephemeral port
+ * @param advertise the address that other members connect to, or null to use {@code bind}. Never null if {@code bind}
+ *     is a wildcard
+ * @param advertisePort the port that other members connect to, or 0 to use the bound port
+ */
+public record ClusterAddress(
+        InetAddress bind, int port, @Nullable InetAddress advertise, int advertisePort) {
+    private static final Logger log = LoggerFactory.getLogger(ClusterAddress.class);
+    private static final String EVERY_IPV4 = "0.0.0.0";
+    private static final String EVERY_IPV6 = "::";
+    /**
+     * The names of the address resolvers that read this host's network interfaces. Resolvers of the form {@code
+     * interface:NAME} do so too, but cannot be listed here because NAME varies.
+     */
+    private static final Set<String> OF_INTERFACES = Set.of("auto", "ipv4", "ipv6");
+
+    /**
+     * Determines the addresses to bind and to advertise. May block for several seconds with a resolver such as {@code
+     * ec2}. The resolver is used only if the member binds all addresses and {@code advertise-address} is not set.
+     */
+    public static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
+        return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role);
+    }
+
+    /** Determines the bind address and the advertised address from the given cluster settings. */
+    public static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
+        InetAddress configured = config.bindAddress().orElse(null);
+        InetAddress advertise = config.advertiseAddress().orElse(null);
+        InetAddress bind;
+        if (!config.secured()) {
+            bind = configured == null || configured.isAnyLocalAddress() ? privateAddress(resolver, role) : configured;
+        } else {
+            boolean everywhere = configured == null || configured.isAnyLocalAddress();
+            if (everywhere && advertise == null) {
+                advertise = resolve(resolver, role);
+            }
+            bind = configured == null ? everyAddressLike(advertise) : configured;
+        }
+        return new ClusterAddress(bind, config.portFor(role), advertise, config.advertisePort());
+    }
+
+    /**
+     * Returns a function that recomputes the advertised address after a network change. Returns empty unless the
+     * address is detected automatically from the network interfaces.
+     */
+    public static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole, Role role) {
+        return search(whole.cluster(), whole.seedSource().resolver(), role);
+    }
+
+    /**
+     * Returns a function that finds the address to advertise in the given cluster. See {@link #search(ScrimpConfig, Role)}
+     * for details.
+     */
+    public static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver, Role role) {
+        InetAddress configured = config.bindAddress().orElse(null);
+        if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
+            return Optional.empty();
+        }
+        if (!config.secured()) {
+            return Optional.of(() -> Optional.of(privateAddress(resolver, role)));
+        }
+        return readsInterfaces(resolver) ? Optional.of(() -> find(resolver)) : Optional.empty();
+    }
+
+    /** Returns whether the resolver chooses among the addresses of this host's network interfaces. */
+    public static boolean readsInterfaces(String resolver) {
+        return OF_INTERFACES.contains(resolver) || resolver.startsWith("interface:");
+    }
+
+    private static Optional<InetAddress> find(String resolver) {
+        try {
+            return Optional.of(AddressResolver.parse(resolver).resolve());
+        } catch (AddressException e) {
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * Returns the address to bind in a cluster without a secret. A load balancer takes the one that its resolver would
+     * publish, if that is a private address of this host.
+     */
+    private static InetAddress privateAddress(String resolver, Role role) {
+        boolean chooses = !resolver.equals("auto") && (readsInterfaces(resolver) || resolver.startsWith("static:"));
+        return (chooses && role == Role.LOAD_BALANCER ? find(resolver) : Optional.<InetAddress>empty())
+                .filter(address -> PrivateAddresses.isPrivate(address) && HostAddresses.has(address))
+                .orElseGet(PrivateAddresses::firstPrivate);
+    }
+
+    /**
+     * Returns the address as text for a backend to announce, or null if its join token does not permit announcing that
+     * address. If a backend announces no address, load balancers use the address from which it connected.
+     */
+    public static @Nullable String announced(ClusterConfig config, InetAddress address) {
+        Claims claims = ClusterSetup.claims(config);
+        return claims.unlimited() || claims.allowsAddress(address) ? address.getHostAddress() : null;
+    }
+
+    /**
+     * Returns whether any load balancer runs on another host. If none does, a backend needs no externally reachable
+     * address.
+     */
+    static boolean seesOtherHosts(ClusterView view) {
+        return view.loadBalancers().stream()
+                .anyMatch(member -> !member.address().getAddress().isLoopbackAddress());
+    }
+
+    /**
+     * Returns the local address to which the cluster port is bound.
+     *
+     * @param reached the advertised address
+     */
+    public InetSocketAddress bound(InetSocketAddress reached) {
+        return new InetSocketAddress(bind, port == 0 ? reached.getPort() : port);
+    }
+
+    /** Returns a copy that binds only 127.0.0.1. */
+    public ClusterAddress withLoopbackBind() {
+        return new ClusterAddress(
+                new InetSocketAddress("127.0.0.1", port).getAddress(), port, advertise, advertisePort);
+    }
+
+    /** Returns the wildcard address of the same IP family as the advertised address. Defaults to IPv4. */
+    private static InetAddress everyAddressLike(@Nullable InetAddress advertised) {
+        return IpLiteral.parse(advertised instanceof Inet6Address ? EVERY_IPV6 : EVERY_IPV4)
+                .orElseThrow();
+    }
+
+    private static InetAddress resolve(String resolver, Role role) throws StartException {
+        try {
+            InetAddress found = AddressResolver.parse(resolver).resolve();
+            // Warn that other machines cannot reach a loopback address. Skip the warning on a backend, which has a
+            // separate check for this problem.
+            if (found.isLoopbackAddress() && role == Role.LOAD_BALANCER) {
+                log.warn(
+                        "address detection (resolver {}) found only {}, so members on other machines cannot reach"
+                                + " this machine; set advertise-address to an address that they can reach",
+                        resolver,
+                        found.getHostAddress());
+            }
+            return found;
+        } catch (AddressException e) {
+            throw new StartException(StartException.Kind.CONFIGURATION, e.getMessage() + "; or set advertise-address");
+        }
+    }
+}

@@ -1,0 +1,166 @@
+package io.scrimplb.app.platform.cluster;
+
+import io.scrimplb.app.platform.config.ClusterConfig;
+import io.scrimplb.app.platform.config.SeedSourceConfig;
+import io.scrimplb.app.platform.process.StartException;
+import io.scrimplb.app.platform.process.state.ClusterMark;
+import io.scrimplb.io.Sha256;
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipException;
+import io.scrimplb.membership.MembershipSpec;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.jgroups.JGroupsMembership;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.proxy.balance.EndpointTokens;
+import io.scrimplb.seed.SeedConfigException;
+import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.seed.provider.SeedProviders;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Joins the cluster as configured. */
+public final class ClusterSetup {
+    /**
+     * Number of additional ports that a backend tries after the configured port, since several backends may share a
+     * machine.
+     */
+    private static final int BACKEND_PORT_RANGE = 100;
+
+    private static final Logger log = LoggerFactory.getLogger(ClusterSetup.class);
+
+    private ClusterSetup() {}
+
+    public static SeedProvider seedProvider(SeedSourceConfig config) throws StartException {
+        try {
+            return SeedProviders.create(config.provider(), config.providerConfig());
+        } catch (SeedConfigException e) {
+            throw new StartException(StartException.Kind.CONFIGURATION, "provider-config: " + e.getMessage());
+        }
+    }
+
+    /** Joins the cluster. A human-chosen secret goes through key stretching first, which takes up to half a second. */
+    public static Membership join(
+            ClusterIdentity identity, Role role, ClusterAddress placement, SeedProvider seeds, MembershipEvents events)
+            throws StartException {
+        MembershipSpec spec = new MembershipSpec(
+                identity.original().name(),
+                role,
+                identity.name(),
+                placement.bind(),
+                placement.port(),
+                role == Role.BACKEND && placement.port() != 0 ? BACKEND_PORT_RANGE : 0,
+                placement.advertise(),
+                placement.advertisePort());
+        try {
+            return JGroupsMembership.start(spec, identity.credentials().orElse(null), seeds, events);
+        } catch (MembershipException e) {
+            throw new StartException(
+                    switch (e.reason()) {
+                        case PORT_TAKEN -> StartException.Kind.PORT;
+                        case ADDRESS_REFUSED -> StartException.Kind.CONFIGURATION;
+                        case FAILED -> StartException.Kind.FAILED;
+                    },
+                    String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns a mutable map of the cluster threads by name. */
+    public static Map<String, Executor> threads(@Nullable Membership membership) {
+        Map<String, Executor> threads = new LinkedHashMap<>();
+        if (membership != null) {
+            addNumbered(membership.threads(), "cluster thread", threads);
+        }
+        return threads;
+    }
+
+    /** Adds the threads to the map under the given name, numbered from 1. */
+    public static void addNumbered(List<? extends Executor> threads, String name, Map<String, Executor> to) {
+        for (int i = 0; i < threads.size(); i++) {
+            to.put(name + " " + (i + 1), threads.get(i));
+        }
+    }
+
+    /**
+     * Returns the generator for the endpoint IDs in cookies. All load balancers derive the same key from the cluster
+     * secret, so they accept each other's cookies. The secret is not used directly, because visitors can see the IDs.
+     */
+    public static EndpointTokens endpointTokens(ClusterConfig config) {
+        return config.secret()
+                .map(secret -> new EndpointTokens(HexFormat.of().formatHex(secret.deriveKey("endpoints in cookies"))))
+                .orElse(EndpointTokens.OPEN);
+    }
+
+    /**
+     * Returns the fingerprint that identifies this cluster in state files. It includes only 16 bits of a hash of the
+     * cluster secret, which is too little for someone who reads the files to confirm a guessed secret.
+     */
+    public static ClusterMark mark(ClusterConfig config) {
+        return new ClusterMark(
+                config.name(),
+                digest(config.name(), config.secret()),
+                digest(config.name(), config.previousSecret().or(config::secret)));
+    }
+
+    private static String digest(String name, Optional<ClusterSecret> secret) {
+        String text = name + '\n' + secret.map(ClusterSecret::reveal).orElse("");
+        return Sha256.hex(text).substring(0, 4);
+    }
+
+    /**
+     * Logs how to add a backend to the cluster.
+     *
+     * @param self this load balancer's address in the cluster
+     */
+    public static void logJoinCommand(ClusterConfig config, InetSocketAddress self) {
+        String address = AddressText.of(self);
+        if (!config.secured()) {
+            boolean alone = self.getAddress().isLoopbackAddress()
+                    && config.bindAddress().isEmpty();
+            log.warn(ClusterConfig.OPEN_WARNING
+                    + (alone ? "; this machine has no private address, so only local backends can join" : ""));
+        }
+        log.info(
+                "load balancer ready: cluster \"{}\" at {}; {}",
+                config.name(),
+                address,
+                config.secured()
+                        ? "'scrimp invite' prints the command that adds a machine"
+                        : "a backend joins with: backend --join " + address + " --app NAME=PORT");
+    }
+
+    /**
+     * Returns the limits that the join token places on this process's applications. Without a join token there are no
+     * limits.
+     */
+    public static Claims claims(ClusterConfig config) {
+        return config.joinToken().map(token -> token.grant().claims()).orElse(Claims.UNLIMITED);
+    }
+
+    /** Returns the host name without a DNS lookup, which could take seconds and still fail. */
+    static String hostName() {
+        String fromEnvironment = System.getenv("HOSTNAME");
+        if (fromEnvironment != null && !fromEnvironment.isBlank()) {
+            return fromEnvironment.strip();
+        }
+        try {
+            String fromFile = Files.readString(Path.of("/etc/hostname")).strip();
+            return fromFile.isEmpty() ? "localhost" : fromFile;
+        } catch (IOException e) {
+            return "localhost";
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.scrimplb.app.platform.config;
+
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
+import java.util.Optional;
+
+/**
+ * The complete configuration, with defaults applied. It covers both roles, so a load balancer and a backend can use the
+ * same file.
+ *
+ * @param role the role selected by the {@code lb} setting, or empty if that setting is absent
+ */
+public record ScrimpConfig(
+        Optional<Role> role,
+        ClusterConfig cluster,
+        SeedSourceConfig seedSource,
+        AdminConfig admin,
+        LoadBalancerConfig loadBalancer,
+        BackendConfig backend) {
+    /** Returns a copy with different cluster and seed settings. */
+    public ScrimpConfig with(ClusterConfig otherCluster, SeedSourceConfig otherSeeds) {
+        return new ScrimpConfig(role, otherCluster, otherSeeds, admin, loadBalancer, backend);
+    }
+
+    /**
+     * Returns the tunnel mode for the given role. For backends, see {@link #tunnel()}.
+     *
+     * <p>A load balancer uses tunnels to share its local applications with other load balancers. This requires a
+     * cluster secret and defaults to {@code auto}.
+     */
+    public TunnelMode tunnel(Role role) {
+        if (role == Role.BACKEND) {
+            return tunnel();
+        }
+        return cluster.secured() ? backend.configuredTunnel().orElse(TunnelMode.AUTO) : TunnelMode.OFF;
+    }
+
+    /**
+     * Returns this backend's tunnel mode. A tunnel lets a backend receive requests over its own outgoing connection.
+     *
+     * <p>The default is {@code off}. It is {@code auto} in two cases where direct connections may fail:
+     *
+     * <ul>
+     * <li>The backend joined with a token, and may be on a private network.
+     * <li>The backend joined a secured cluster through localhost, and its applications may listen only on loopback.
+     * </ul>
+     */
+    public TunnelMode tunnel() {
+        boolean besideLoadBalancer = cluster.secured()
+                && cluster.bindAddress().isEmpty()
+                && cluster.advertiseAddress().isEmpty()
+                && seedSource.namesOnlyThisMachine();
+        return backend.configuredTunnel()
+                .orElse(cluster.invited() || besideLoadBalancer ? TunnelMode.AUTO : TunnelMode.OFF);
+    }
+}

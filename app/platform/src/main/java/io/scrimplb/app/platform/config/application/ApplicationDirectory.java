@@ -1,0 +1,480 @@
+package io.scrimplb.app.platform.config.application;
+
+import io.scrimplb.app.platform.config.file.ContainedFile;
+import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.config.file.PemTypes;
+import io.scrimplb.app.platform.config.file.SourceFile;
+import io.scrimplb.app.platform.config.file.Substitution;
+import io.scrimplb.app.model.application.AllowedDirs;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.Origin;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.problem.QuotedText;
+import io.scrimplb.app.model.problem.SettingProblem;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.ConfigNode;
+import io.scrimplb.app.model.schema.ConfigNode.Sequence;
+import io.scrimplb.app.model.schema.DocumentParser;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueType;
+import io.scrimplb.app.model.schema.Values;
+import io.scrimplb.io.IoErrorText;
+import io.scrimplb.io.UntrustedText;
+import io.scrimplb.membership.wire.WireLimits;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A directory of application files. Each {@code *.yaml}, {@code *.yml} or {@code *.json} file holds one application or
+ * a list of applications. The file name is the default application name. Dotfiles and configuration files such as
+ * {@code scrimp.json} are ignored. Thread-safe.
+ *
+ * <p>Write access to the directory must not let a user read this process's secrets, so these restrictions apply:
+ *
+ * <ul>
+ * <li>Application files cannot use environment variables.
+ * <li>Symbolic links and error pages must stay inside the directory; see {@link ContainedFile}.
+ * <li>Everything in a {@code ca} file is ignored except the certificates.
+ * </ul>
+ */
+public final class ApplicationDirectory {
+    /** The name of the default directory, which is among the state files of the process. */
+    public static final String DEFAULT_NAME = "apps.d";
+
+    /** A second directory in the image. Its files belong to the host, so commands do not change them. */
+    public static final Path MOUNTED = Path.of("/config", DEFAULT_NAME);
+
+    /** Maximum number of files. A larger number suggests that the wrong directory is configured. */
+    public static final int MAX_FILES = 1000;
+    /**
+     * Maximum size of one application file, enough for about 400 applications. Parsing such a file can take 8 MiB of
+     * memory, a quarter of a small backend's heap.
+     */
+    static final int MAX_FILE_BYTES = 128 * 1024;
+    /** Maximum total size of the files. Anything larger would not fit in an announcement. */
+    static final int MAX_BYTES = WireLimits.MESSAGE_BYTES;
+
+    /** Maximum number of warnings, since each warning is logged. */
+    private static final int MAX_NOTES = 100;
+
+    private final Path directory;
+    private final Supplier<AllowedDirs> allowedDirs;
+    private final List<String> allowedUnits;
+
+    /**
+     * Creates an instance.
+     *
+     * @param directory the directory of the application files, which need not exist yet
+     * @param allowedDirs the permitted locations of served directories and Unix sockets
+     * @param allowedUnits the systemd services that application files may refer to
+     */
+    public ApplicationDirectory(Path directory, List<Path> allowedDirs, List<String> allowedUnits) {
+        this(directory, () -> AllowedDirs.of(allowedDirs), allowedUnits);
+    }
+
+    public ApplicationDirectory(Path directory, Supplier<AllowedDirs> allowedDirs, List<String> allowedUnits) {
+        this.directory = directory;
+        this.allowedDirs = allowedDirs;
+        this.allowedUnits = List.copyOf(allowedUnits);
+    }
+
+    /**
+     * The result of reading all files in the directory.
+     *
+     * @param applications the definitions, ordered by file name. An application with several endpoints has a definition
+     *     for each
+     * @param problems the errors found, including references to missing error pages
+     * @param warnings one-line warnings
+     * @param outdated the applications that are still served despite a problem in their file, grouped by file
+     * @param closed placeholders that occupy the routes of unusable applications, so that their requests cannot reach
+     *     another application; see {@link Application#closed}
+     * @param files maps each application name to its file
+     */
+    public record Reading(
+            List<Application> applications,
+            List<Problem> problems,
+            List<String> warnings,
+            Map<String, List<String>> outdated,
+            List<Application> closed,
+            Map<String, Path> files) {
+        public Reading {
+            files = Map.copyOf(files);
+            closed = List.copyOf(closed);
+            applications = List.copyOf(applications);
+            problems = List.copyOf(problems);
+            warnings = List.copyOf(warnings);
+            outdated = Map.copyOf(outdated);
+        }
+
+        public Reading(List<Application> applications, List<Problem> problems, List<String> warnings) {
+            this(applications, problems, warnings, Map.of(), List.of(), Map.of());
+        }
+
+        /** Returns the problems that may have caused an application to be skipped. */
+        public List<Problem> errors() {
+            return problems.stream().filter(Problem::isError).toList();
+        }
+    }
+
+    /**
+     * The result of reading one application file.
+     *
+     * @param text the file's text; empty if the file could not be read
+     * @param named the files that it refers to, such as error pages and CA certificates
+     * @param applications the applications that it defines; empty if the file is invalid
+     * @param problems the problems found, including those that leave the file valid, such as a missing error page
+     * @param closed if the file is invalid, placeholders that occupy its routes, so that requests cannot fall through
+     *     to other applications
+     */
+    record FileReading(
+            Path file,
+            String text,
+            List<Path> named,
+            List<Located> applications,
+            List<Problem> problems,
+            List<String> warnings,
+            List<Application> closed) {
+        static FileReading empty(Path file) {
+            return new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of());
+        }
+
+        FileReading withoutText() {
+            return new FileReading(file, "", named, applications, problems, warnings, closed);
+        }
+    }
+
+    /** An application definition with the source location of its name. */
+    record Located(Application application, ValueOrigin origin, String path) {
+        /** Returns one entry for each endpoint of the application. */
+        static List<Located> of(Values values, AllowedDirs allowed, Origin source) {
+            return ApplicationSchema.toConfigs(values, allowed).stream()
+                    .map(candidate -> new Located(
+                            candidate.withOrigin(source),
+                            values.origin(ApplicationSchema.NAME),
+                            values.path(ApplicationSchema.NAME)))
+                    .toList();
+        }
+
+        /**
+         * Adds this definition to the map unless its name conflicts. Definitions may share a name only if they describe
+         * different endpoints of the same application.
+         *
+         * @return an error message if the name conflicts, or empty if the definition was added
+         */
+        Optional<String> joinTo(Map<String, List<Located>> byName) {
+            List<Located> same = byName.computeIfAbsent(application.name(), name -> new ArrayList<>());
+            for (Located other : same) {
+                if (!application.isAnotherEndpointOf(other.application)) {
+                    return Optional.of(QuotedText.quote(application.name())
+                            + " is already the name of the application at " + other.origin
+                            + "; rename one of the two. To balance requests between them, give both the same routes"
+                            + " and different addresses");
+                }
+            }
+            same.add(this);
+            return Optional.empty();
+        }
+    }
+
+    /**
+     * The files in the directory, keyed by name.
+     *
+     * @param complete false if the directory exists but could not be listed, so files may be missing
+     * @param identity a value that changes when the directory is replaced; empty if the directory does not exist
+     */
+    record Listing(Map<String, Path> files, List<Problem> problems, boolean complete, String identity) {}
+
+    /**
+     * Matches the name of an application file, such as {@code blog.yaml} or {@code blog.scrimp.json}. Group 1 captures
+     * the default application name, which is {@code blog} in both examples.
+     */
+    private static final Pattern FILE_NAME =
+            Pattern.compile("(?!scrimp\\.[a-z]+$)([^.].*?)(?:\\.scrimp)?\\.(?:json|ya?ml)", Pattern.DOTALL);
+
+    /** Reads all files. Skips invalid ones and reports them as problems. */
+    public Reading read() {
+        Listing listing = list();
+        List<FileReading> readings =
+                listing.files().values().stream().map(this::read).toList();
+        return combine(readings, listing.problems());
+    }
+
+    /**
+     * Returns the file that defines the named application. If no file contains a valid definition, returns an invalid
+     * file whose name or content shows that it was meant to define the application. Each call reads the files from
+     * disk.
+     */
+    public Optional<ApplicationFile> find(String name) {
+        Optional<ApplicationFile> invalid = Optional.empty();
+        for (Path path : list().files().values()) {
+            FileReading reading = read(path);
+            if (reading.applications().stream()
+                    .anyMatch(located -> located.application().name().equals(name))) {
+                return Optional.of(new ApplicationFile(this, reading));
+            }
+            boolean meant = defaultName(path).equals(Optional.of(name))
+                    || reading.closed().stream()
+                            .anyMatch(application -> application.name().equals(name));
+            if (invalid.isEmpty()
+                    && meant
+                    && reading.applications().isEmpty()
+                    && !reading.problems().isEmpty()) {
+                invalid = Optional.of(new ApplicationFile(this, reading));
+            }
+        }
+        return invalid;
+    }
+
+    /**
+     * Returns an empty, in-memory {@code ApplicationFile} for a new application, with a file name that is not yet in
+     * use.
+     */
+    public ApplicationFile create(String name) {
+        String stem = defaultName(Path.of(name + ".yaml")).isPresent() ? name : "application-" + name;
+        Path path = directory.resolve(stem + ".yaml");
+        for (int number = 2; Files.exists(path, LinkOption.NOFOLLOW_LINKS); number++) {
+            path = directory.resolve(stem + "_" + number + ".yaml");
+        }
+        return new ApplicationFile(this, FileReading.empty(path));
+    }
+
+    /** Returns the default name for the applications in a file, or empty if the file is not an application file. */
+    static Optional<String> defaultName(Path file) {
+        Matcher name = FILE_NAME.matcher(String.valueOf(file.getFileName()));
+        return name.matches() ? Optional.of(name.group(1)) : Optional.empty();
+    }
+
+    public Path path() {
+        return directory;
+    }
+
+    /** Reads all files, including the invalid ones. */
+    public List<ApplicationFile> files() {
+        return list().files().values().stream()
+                .map(path -> new ApplicationFile(this, read(path)))
+                .toList();
+    }
+
+    AllowedDirs allowedDirs() {
+        return allowedDirs.get();
+    }
+
+    Listing list() {
+        Map<String, Path> files = new TreeMap<>();
+        ProblemList problems = new ProblemList();
+        ValueOrigin origin = new ValueOrigin.InFile(directory.toString(), 0, 0);
+        if (!Files.exists(directory)) {
+            problems.add(origin, "", "no such directory; it will be read as soon as it exists");
+            return new Listing(files, problems.list(), true, "");
+        }
+        boolean complete = false;
+        try (DirectoryStream<Path> stream =
+                Files.newDirectoryStream(directory, file -> defaultName(file).isPresent())) {
+            for (Path file : stream) {
+                if (files.size() == MAX_FILES) {
+                    problems.add(origin, "", "contains more than " + MAX_FILES + " files; the others are ignored");
+                    break;
+                }
+                files.put(String.valueOf(file.getFileName()), file);
+            }
+            complete = true;
+            dropBeyondLimit(files, problems);
+        } catch (DirectoryIteratorException failed) {
+            problems.add(origin, "", "cannot be listed: " + QuotedText.line(IoErrorText.text(failed)));
+        } catch (IOException failed) {
+            problems.add(
+                    origin,
+                    "",
+                    Files.isDirectory(directory)
+                            ? SourceFile.reason(directory.resolve("."), failed)
+                            : "is not a directory");
+        }
+        return new Listing(files, problems.list(), complete, identity(directory));
+    }
+
+    /**
+     * Drops the files that exceed the total size limit. Files are counted in name order, so the result is
+     * deterministic.
+     */
+    private void dropBeyondLimit(Map<String, Path> files, ProblemList problems) throws IOException {
+        long bytes = 0;
+        for (Map.Entry<String, Path> file : List.copyOf(files.entrySet())) {
+            long size = Files.isRegularFile(file.getValue()) ? Files.size(file.getValue()) : 0;
+            // An oversized file will be rejected anyway, so do not count it toward the total.
+            bytes += size > MAX_FILE_BYTES ? 0 : size;
+            if (bytes > MAX_BYTES) {
+                files.remove(file.getKey());
+                problems.add(
+                        new ValueOrigin.InFile(file.getValue().toString(), 0, 0),
+                        "",
+                        "is ignored, because the application files together would exceed the limit of "
+                                + MAX_BYTES / 1024 + " KiB");
+            }
+        }
+    }
+
+    private static String identity(Path directory) {
+        try {
+            return "is "
+                    + Files.readAttributes(directory, BasicFileAttributes.class).fileKey();
+        } catch (IOException gone) {
+            return "";
+        }
+    }
+
+    FileReading read(Path file) {
+        // The time is read first, so that old content never gets the time of a later edit.
+        long modifiedMillis = FileStamp.of(file).modified().toMillis();
+        ProblemList problems = new ProblemList();
+        Optional<String> text = SourceFile.read(
+                file,
+                it -> ContainedFile.open(directory, it, MAX_FILE_BYTES),
+                new ValueOrigin.InFile(file.toString(), 0, 0),
+                "",
+                problems);
+        return read(file, text, modifiedMillis, allowedDirs(), problems);
+    }
+
+    /** Parses the given text as if it were the content of the file. */
+    FileReading read(Path file, String text, long modifiedMillis) {
+        return read(file, text, modifiedMillis, allowedDirs());
+    }
+
+    FileReading read(Path file, String text, long modifiedMillis, AllowedDirs allowed) {
+        ProblemList problems = new ProblemList();
+        if (text.getBytes(StandardCharsets.UTF_8).length > MAX_FILE_BYTES) {
+            problems.add(new ValueOrigin.InFile(file.toString(), 0, 0), "", SourceFile.tooLarge(MAX_FILE_BYTES));
+            return read(file, Optional.empty(), modifiedMillis, allowed, problems);
+        }
+        return read(file, Optional.of(text), modifiedMillis, allowed, problems);
+    }
+
+    private FileReading read(
+            Path file, Optional<String> source, long modifiedMillis, AllowedDirs allowed, ProblemList problems) {
+        Origin origin =
+                new Origin(Origin.Kind.FILE, file.toAbsolutePath().normalize().toString(), modifiedMillis);
+        String name = file.toString();
+        String defaultName = defaultName(file).orElseThrow();
+        List<Values> decoded = new ArrayList<>();
+        InlinedFiles inlined = InlinedFiles.within(directory, problems);
+        source.flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
+                .map(node -> Substitution.withoutEnvironment(problems).apply(node))
+                .map(inlined::apply)
+                .ifPresent(root ->
+                        decode(root, defaultName, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
+        new ApplicationChecks(problems).checkApplications(decoded);
+        decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
+        decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
+        if (!problems.isEmpty()) {
+            List<Application> closed = decoded.stream()
+                    .flatMap(values -> ApplicationSchema.placeholder(values).stream())
+                    .map(placeholder -> placeholder.withOrigin(origin))
+                    .toList();
+            return new FileReading(file, source.orElse(""), List.of(), List.of(), problems.list(), List.of(), closed);
+        }
+        List<String> warnings = new ArrayList<>();
+        List<Located> located = new ArrayList<>();
+        List<Path> named = new ArrayList<>(inlined.files());
+        for (Values values : decoded) {
+            ApplicationWarnings.of(values)
+                    .forEach(warning -> warnings.add(UntrustedText.printable(name) + ": " + warning));
+            values.find(ApplicationSchema.BACKEND_TLS)
+                    .flatMap(tls -> tls.find(ApplicationSchema.CA))
+                    .ifPresent(authorities -> named.add(authorities.file()));
+            located.addAll(Located.of(values, allowed, origin));
+        }
+        return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings, List.of());
+    }
+
+    /**
+     * Combines the results of all files. If two files define different applications with the same name, the first file
+     * wins.
+     */
+    static Reading combine(Collection<FileReading> readings, List<Problem> listingProblems) {
+        List<Problem> problems = new ArrayList<>(listingProblems);
+        List<String> warnings = new ArrayList<>();
+        List<Application> applications = new ArrayList<>();
+        Map<String, List<Located>> byName = new HashMap<>();
+        Map<String, List<String>> outdated = new HashMap<>();
+        List<Application> closed = new ArrayList<>();
+        Map<String, Path> files = new HashMap<>();
+        for (FileReading reading : readings) {
+            closed.addAll(reading.closed());
+            if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {
+                outdated.put(
+                        reading.file().toString(),
+                        reading.applications().stream()
+                                .map(located -> located.application().name())
+                                .distinct()
+                                .toList());
+            }
+            problems.addAll(reading.problems());
+            warnings.addAll(reading.warnings());
+            for (Located located : reading.applications()) {
+                files.putIfAbsent(located.application().name(), reading.file());
+                located.joinTo(byName)
+                        .ifPresentOrElse(
+                                why -> {
+                                    problems.add(SettingProblem.VALUE_INVALID.at(
+                                            located.origin(), located.path(), why + "; this entry is skipped"));
+                                    closed.add(located.application().closed(0));
+                                },
+                                () -> applications.add(located.application()));
+            }
+        }
+        return new Reading(
+                applications,
+                ProblemList.shortened(problems),
+                warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)),
+                outdated,
+                closed,
+                files);
+    }
+
+    /**
+     * Returns the type for parsing a setting in an application file. The {@code ca} setting gets deliberately vague
+     * error messages, so that it cannot be used to probe this host's files.
+     */
+    private static ValueType<?> typeOf(Key<?> key, Values siblings) {
+        return key.name().equals(ApplicationSchema.CA.name()) ? PemTypes.GUARDED_AUTHORITIES : key.type();
+    }
+
+    private static void decode(ConfigNode root, String defaultName, SchemaReader reader, List<Values> decoded) {
+        List<ConfigNode> nodes = root instanceof Sequence sequence ? sequence.elements() : List.of(root);
+        for (int i = 0; i < nodes.size(); i++) {
+            String path = root instanceof Sequence ? "[" + i + "]" : "";
+            Optional<Values> values =
+                    reader.read(ApplicationSchema.APPLICATION, named(nodes.get(i), defaultName), path);
+            values.ifPresent(decoded::add);
+        }
+    }
+
+    private static ConfigNode named(ConfigNode node, String defaultName) {
+        if (!(node instanceof ConfigNode.Mapping application)) {
+            return node;
+        }
+        Map<String, ConfigNode.Entry> entries = new LinkedHashMap<>(application.entries());
+        ConfigNode name = ConfigNode.Scalar.of(application.origin(), defaultName);
+        entries.putIfAbsent(ApplicationSchema.NAME.name(), new ConfigNode.Entry(application.origin(), name));
+        return new ConfigNode.Mapping(application.origin(), entries);
+    }
+}

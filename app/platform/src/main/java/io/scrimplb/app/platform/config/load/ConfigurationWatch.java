@@ -1,0 +1,131 @@
+package io.scrimplb.app.platform.config.load;
+
+import static io.scrimplb.app.model.problem.ProblemCode.arg;
+
+import io.scrimplb.app.platform.config.file.FileStamp;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.PolledFile;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.model.problem.Installation;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.membership.Role;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+
+/** Reloads the configuration file. If the file's settings cannot take effect, reports why. Thread-safe. */
+public final class ConfigurationWatch {
+
+    private static final int MAX_ERRORS = 3;
+
+    private final LoadedConfig started;
+    private final Role role;
+    private final Optional<Path> file;
+    private final Problems problems = new Problems();
+    private final ReentrantLock loading = new ReentrantLock();
+
+    // Guarded by the lock.
+    private List<String> errors = List.of();
+    private List<String> needRestart = List.of();
+    private List<Problem> skipped;
+    private boolean refused;
+    private final PolledFile<FileStamp> polled = new PolledFile<>();
+
+    /**
+     * Creates the watch.
+     *
+     * @param started the configuration with which the process started
+     */
+    public ConfigurationWatch(LoadedConfig started, Role role) {
+        this.started = started;
+        this.role = role;
+        // Watch only a regular file. The configuration may also come from a pipe, which cannot be read again.
+        this.file = started.file().filter(Files::isRegularFile);
+        markRead();
+        this.skipped = started.skipped();
+        publish();
+    }
+
+    private void markRead() {
+        if (file.isPresent()) {
+            polled.observe(FileStamp.of(file.get()));
+            polled.markHandled();
+        }
+    }
+
+    /** Reloads the configuration with {@link Reload#run} and updates the reported problems. */
+    public Reload reload(Consumer<LoadedConfig> apply) {
+        loading.lock();
+        try {
+            markRead();
+            Reload result = Reload.run(started, role, apply.andThen(fresh -> skipped = fresh.skipped()));
+            refused = !result.applied();
+            errors = refused ? result.errors() : List.of();
+            needRestart = refused ? needRestart : result.needRestart();
+            publish();
+            return result;
+        } finally {
+            loading.unlock();
+        }
+    }
+
+    /**
+     * Validates the configuration file if it has changed, without applying it. Call this periodically, so that errors
+     * are reported before the next reload.
+     *
+     * <p>To avoid reading a half-written file, validation is delayed until the file is unchanged between two calls.
+     */
+    public void check() {
+        if (file.isEmpty() || !loading.tryLock()) {
+            return;
+        }
+        try {
+            polled.observe(FileStamp.of(file.get()));
+            if (polled.hasChanged() && polled.isSettled()) {
+                polled.markHandled();
+                errors = errorsOfFile();
+                publish();
+            }
+        } finally {
+            loading.unlock();
+        }
+    }
+
+    private List<String> errorsOfFile() {
+        try {
+            var unused = started.source().load();
+            return List.of();
+        } catch (ConfigException e) {
+            return e.problems().stream().map(Problem::toString).toList();
+        }
+    }
+
+    private void publish() {
+        List<Problem> all = new ArrayList<>();
+        if (!errors.isEmpty()) {
+            all.add(PlatformProblem.CONFIGURATION_INVALID.of(arg(
+                    "errors", String.join("; ", errors.subList(0, Math.min(MAX_ERRORS, errors.size()))))));
+        } else if (refused) {
+            all.add(PlatformProblem.CONFIGURATION_NOT_RELOADED.of());
+        }
+        skipped.stream()
+                .limit(MAX_ERRORS)
+                .forEach(error -> all.add(PlatformProblem.CONFIGURATION_PARTLY_IGNORED.of(arg("error", error))));
+        if (!needRestart.isEmpty()) {
+            all.add(PlatformProblem.RESTART_REQUIRED.of(
+                    arg("keys", String.join(", ", needRestart)),
+                    arg("role", role == Role.BACKEND ? "backend" : "load balancer"),
+                    arg("advice", role == Role.BACKEND ? "" : "; " + Installation.CURRENT.restartAdvice())));
+        }
+        problems.set(all);
+    }
+
+    public List<Problem> problems() {
+        return problems.get();
+    }
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.app.platform.config.load;
+
+import io.scrimplb.app.platform.config.ConfigSchema;
+import io.scrimplb.app.platform.config.ConfigSection;
+import io.scrimplb.app.platform.config.ScrimpSchema;
+import io.scrimplb.app.platform.process.state.SavedStates;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.membership.Role;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The result of reloading the configuration.
+ *
+ * @param applied false if the whole file was rejected and nothing changed
+ * @param errors one-line error messages. Even a successful reload can have errors, such as an invalid application file
+ * @param needRestart the changed keys that take effect only after a restart
+ */
+public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
+    private static final Logger log = LoggerFactory.getLogger(Reload.class);
+
+    /** The load balancer's core keys that cannot be changed without a restart. */
+    private static final List<String> FIXED =
+            List.of("push-period", "push-jitter", "state-dir", "transport", "port-fallback", "limits.memory");
+
+    public Reload {
+        errors = List.copyOf(errors);
+        needRestart = List.copyOf(needRestart);
+    }
+
+    /**
+     * Reloads the configuration and logs the result.
+     *
+     * @param started the configuration with which the process started
+     * @param apply applies the new configuration if it is valid
+     */
+    public static Reload run(LoadedConfig started, Role role, Consumer<LoadedConfig> apply) {
+        try {
+            LoadedConfig fresh = started.source().load();
+            fresh.skipped().forEach(problem -> log.warn("{}", problem));
+            fresh.warnings().forEach(note -> log.warn("{}", note));
+            apply.accept(fresh);
+            List<String> keys = needRestart(started, fresh, role);
+            log.info(
+                    "configuration reloaded{}",
+                    keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
+            return new Reload(true, lines(fresh.skipped()), keys);
+        } catch (ConfigException e) {
+            e.problems().forEach(problem -> log.error("not reloaded: {}", problem));
+            return new Reload(false, lines(e.problems()), List.of());
+        } catch (RuntimeException e) {
+            log.error("not reloaded, please report this: {}", e.toString());
+            return new Reload(false, List.of("internal error, please report this: " + e), List.of());
+        }
+    }
+
+    /** Returns this result together with the errors of the application files. */
+    public Reload withApplicationFiles(Optional<SavedStates> files, LoadedConfig loaded) {
+        List<String> all = new ArrayList<>(errors);
+        loaded.readApplicationFiles(files.map(own -> own.path("")))
+                .forEach(reading -> all.addAll(lines(reading.problems())));
+        return new Reload(applied, all, needRestart);
+    }
+
+    private static List<String> lines(List<Problem> problems) {
+        return problems.stream().map(Problem::toString).toList();
+    }
+
+    private static List<String> needRestart(LoadedConfig started, LoadedConfig fresh, Role role) {
+        Map<String, String> before = values(started);
+        Map<String, String> after = values(fresh);
+        List<String> fixed = new ArrayList<>(FIXED);
+        for (ConfigSection section : started.schema().sections()) {
+            if (!section.isReloadable()) {
+                fixed.add(section.key().name());
+            }
+        }
+        return Stream.concat(before.keySet().stream(), after.keySet().stream())
+                .filter(path -> !Objects.equals(before.get(path), after.get(path)))
+                .flatMap(path -> fixedKey(path, role, fixed, started.schema()).stream())
+                .distinct()
+                .sorted()
+                .toList();
+    }
+
+    private static Map<String, String> values(LoadedConfig config) {
+        Map<String, String> values = new HashMap<>();
+        config.values().forEach(value -> values.put(value.path(), value.text() + ' ' + value.fingerprint()));
+        return values;
+    }
+
+    /**
+     * Returns empty if a change to the setting at {@code path} needs no restart. Otherwise, returns the name to show in
+     * the warning: the setting itself or its enclosing section.
+     */
+    private static Optional<String> fixedKey(String path, Role role, List<String> fixed, ConfigSchema schema) {
+        boolean ofLoadBalancer =
+                schema.keys(Role.LOAD_BALANCER).stream().anyMatch(key -> EffectiveValue.isWithin(path, key.name()));
+        if (!ofLoadBalancer || (role == Role.BACKEND && path.equals("timeouts.drain"))) {
+            return EffectiveValue.isWithin(path, ScrimpSchema.APPLICATIONS.name())
+                    ? Optional.empty()
+                    : Optional.of(ofLoadBalancer ? path : path.split("[.\\[]", 2)[0]);
+        }
+        return fixed.stream()
+                .filter(key -> role == Role.LOAD_BALANCER && EffectiveValue.isWithin(path, key))
+                .findFirst();
+    }
+}

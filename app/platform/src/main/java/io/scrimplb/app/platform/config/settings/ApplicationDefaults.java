@@ -1,0 +1,228 @@
+package io.scrimplb.app.platform.config.settings;
+
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.PasswordConflicts;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.problem.ValueOrigin;
+import io.scrimplb.app.model.schema.EffectiveValue;
+import io.scrimplb.app.model.schema.Key;
+import io.scrimplb.app.model.schema.ProblemList;
+import io.scrimplb.app.model.schema.SchemaReader;
+import io.scrimplb.app.model.schema.ValueType.ObjectType;
+import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the effective settings of applications. Immutable and thread-safe. Each key is taken from the first of these
+ * sources that sets it:
+ *
+ * <ol>
+ * <li>the operator's overrides for this application
+ * <li>the application itself, and then its {@link ContainerDefaults}
+ * <li>the operator's overrides for all applications
+ * <li>the load balancer's configuration file
+ * <li>the built-in default
+ * </ol>
+ *
+ * <p>Filters are the exception: those of all sources are concatenated, in order from source 5 to source 1.
+ */
+public final class ApplicationDefaults {
+    /** The defaults that apply when nothing is configured. */
+    public static final ApplicationDefaults BUILT_IN = new ApplicationDefaults(SettingsLayer.NONE);
+
+    /** The settings that can protect all applications. */
+    public static final List<String> ACCESS_KEYS = SettingsSchema.names(Setting.Trait.PROTECTIVE);
+
+    private final SettingsLayer fromFile;
+    /**
+     * The defaults for all applications. They come from the configuration file, with the operator's overrides applied.
+     */
+    private final SettingsLayer common;
+    /** The operator's overrides by application name, for the applications that have any. */
+    private final Map<String, SettingsDocument> overrides;
+    /**
+     * False if one of the operator's default filters could not be parsed. The filter might restrict access, so no
+     * application is served in that case.
+     */
+    private final boolean complete;
+
+    private final ApplicationSettings settings;
+
+    /**
+     * Creates the defaults from the configuration file.
+     *
+     * @param written valid values for {@link SettingsSchema#DEFAULTS}
+     */
+    public ApplicationDefaults(SettingsLayer written) {
+        this(written, SettingsDocument.NONE, Map.of());
+    }
+
+    private ApplicationDefaults(
+            SettingsLayer fromFile, SettingsDocument above, Map<String, SettingsDocument> overrides) {
+        this.fromFile = fromFile;
+        this.common = above.over(fromFile);
+        this.complete = above.complete();
+        this.overrides = Map.copyOf(overrides);
+        this.settings = SettingsSchema.toSettings(common);
+    }
+
+    /** Returns a copy that takes the operator's overrides from the given shared configuration. */
+    public ApplicationDefaults with(SharedConfig shared) {
+        Map<String, SettingsDocument> documents = new HashMap<>();
+        shared.applications().forEach((name, application) -> {
+            if (!application.settings().isEmpty()) {
+                documents.put(name, application.settings());
+            }
+        });
+        return new ApplicationDefaults(fromFile, shared.defaults(), documents);
+    }
+
+    /** Returns the settings of an application that has no settings or overrides of its own. */
+    public ApplicationSettings settings() {
+        return settings;
+    }
+
+    /**
+     * Returns the effective settings of an application. Returns empty if one of the operator's filters cannot be parsed.
+     * The application must not be served then, because that filter may protect it.
+     */
+    public Optional<ApplicationSettings> of(Application application) {
+        return complete && override(application.name()).complete()
+                ? Optional.of(SettingsSchema.toSettings(merged(application)))
+                : Optional.empty();
+    }
+
+    /** Returns the filters of the application's own definition, except those that its override removes. */
+    public List<FilterSpec> ownFilters(Application application) {
+        return SettingsSchema.filters(own(application));
+    }
+
+    public EverydayAccess everydayAccess(Application application) {
+        SettingsDocument override = override(application.name());
+        return EverydayAccess.of(override.withoutRemoved(application.options().settings()), override);
+    }
+
+    /** Returns whether two password checks would apply to one request for an application. */
+    public boolean hasPasswordConflict(Application application) {
+        List<String> hosts = application.domains().isEmpty() ? List.of("*") : application.domains();
+        return application.protocol().isHttp()
+                && !PasswordConflicts.among(merged(application).filters(), hosts)
+                        .isEmpty();
+    }
+
+    /** Returns a stable hash of the access filters among {@link #ownFilters}, or an empty string if there are none. */
+    public String ownAccessHash(Application application) {
+        return own(application).accessHash();
+    }
+
+    /** Returns a stable hash of each access filter that the configuration file sets for all applications. */
+    public List<String> fileAccessHashes() {
+        return fromFile.accessHashes();
+    }
+
+    /** Returns a stable hash of the access filters in an override, or an empty string if there are none. */
+    public String overrideAccessHash(String name) {
+        return override(name).layer().accessHash();
+    }
+
+    /**
+     * Returns the effective values of an application's settings with their origins.
+     *
+     * @param from the origin to show for the application's own settings
+     */
+    public List<EffectiveValue> values(Application application, ValueOrigin from) {
+        SettingsLayer own = SettingsSchema.toLayer(
+                application.options().settings().written().from(from));
+        return values(merged(application.withSettings(own)));
+    }
+
+    private static List<EffectiveValue> values(SettingsLayer all) {
+        SchemaReader reader = new SchemaReader(new ProblemList(), (key, siblings) -> key.type());
+        List<Key<?>> keys = new ArrayList<>(SettingsSchema.MERGED);
+        FilterSchema.EVERYDAY.forEach(everyday -> keys.remove(everyday.key()));
+        SettingsLayer others =
+                all.withFilters(filter -> EverydaySchema.describe(filter).isEmpty());
+        reader.read(new ObjectType(true, keys), others.written(), "");
+        Stream<EffectiveValue> everyday = all.entries().stream()
+                .flatMap(List::stream)
+                .flatMap(filter -> EverydaySchema.describe(filter).stream());
+        return Stream.concat(everyday, reader.effective().stream()).toList();
+    }
+
+    /** Returns the default settings for all applications, with the origin of each value. */
+    public List<EffectiveValue> commonValues() {
+        return values(common);
+    }
+
+    /**
+     * Returns the application's settings for a parent load balancer, which forwards requests to this one. A request
+     * passes through both load balancers, so settings that must apply only once are omitted. So are defaults that do not
+     * suit the application's protocol, which the parent would refuse.
+     */
+    public SettingsLayer forParents(Application application) {
+        SettingsLayer all = merged(application);
+        Set<String> omitted = new HashSet<>(SettingsSchema.names(Setting.Trait.NOT_FOR_PARENTS));
+        if (!application.protocol().isHttp()) {
+            omitted.addAll(SettingsSchema.names(Setting.Trait.NEEDS_HTTP));
+        }
+        if (!application.protocol().usesTcp()) {
+            omitted.addAll(SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS));
+        }
+        // The default error pages would be repeated for every application, and the parent has its own.
+        String pages = ErrorPageSchema.ERROR_PAGES.name();
+        if (Objects.equals(all.values().get(pages), common.values().get(pages))) {
+            omitted.add(pages);
+        }
+        SettingsLayer announced = all.withKeys(key -> !omitted.contains(key));
+        // The parent might otherwise compress responses that were deliberately left uncompressed here.
+        return application.protocol().isHttp() && decidesCompression(all)
+                ? SettingsSchema.compression(false, ValueOrigin.DEFAULT).over(announced)
+                : announced;
+    }
+
+    private static boolean decidesCompression(SettingsLayer settings) {
+        return settings.values().containsKey(SettingsSchema.COMPRESS.name())
+                || settings.filters().stream().anyMatch(filter -> filter.unconditional() instanceof CompressSpec);
+    }
+
+    private SettingsDocument override(String name) {
+        return overrides.getOrDefault(name, SettingsDocument.NONE);
+    }
+
+    private SettingsLayer own(Application application) {
+        SettingsDocument override = override(application.name());
+        return override.withoutRemoved(application.options().settings())
+                .withFilters(filter -> !override.isReplaced(filter));
+    }
+
+    private SettingsLayer merged(Application application) {
+        return override(application.name())
+                .over(application.options().settings())
+                .over(ContainerDefaults.of(application))
+                .over(common);
+    }
+
+    /** Returns whether both objects give all applications the same settings. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof ApplicationDefaults defaults
+                && complete == defaults.complete
+                && common.equals(defaults.common)
+                && overrides.equals(defaults.overrides);
+    }
+
+    @Override
+    public int hashCode() {
+        return settings.hashCode();
+    }
+}

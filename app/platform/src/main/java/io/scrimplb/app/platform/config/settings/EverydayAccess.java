@@ -1,0 +1,87 @@
+package io.scrimplb.app.platform.config.settings;
+
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.model.application.SettingsLayer;
+import io.scrimplb.app.model.schema.ConfigJson;
+import io.scrimplb.io.Json;
+import java.util.List;
+
+/**
+ * An application's {@code password}, {@code login} and {@code allow}, as the console and {@code scrimp add} edit them.
+ * Contains password hashes.
+ *
+ * @param defined the values in the application's definition
+ * @param inForce the values after the operator's override has been applied
+ * @param replaced the keys of the definition that the override replaces
+ */
+public record EverydayAccess(ObjectNode defined, ObjectNode inForce, List<String> replaced) {
+    public static final List<String> KEYS = List.of("password", "login", "allow");
+
+    static EverydayAccess of(SettingsLayer definition, SettingsDocument override) {
+        ObjectNode defined = keys(definition);
+        ObjectNode inForce = defined.deepCopy().remove(override.replaced());
+        keys(override.layer()).forEachEntry((key, value) -> {
+            if (key.equals("password") && inForce.get(key) instanceof ArrayNode users) {
+                // Two lists of users are an error, which saving them as one list corrects.
+                value.forEach(line ->
+                        users.removeIf(old -> user(old).equals(user(line))).add(line));
+            } else {
+                inForce.set(key, value);
+            }
+        });
+        return new EverydayAccess(defined, inForce, override.replaced());
+    }
+
+    /** Returns whether a change of the definition alone might not take effect as intended. */
+    @JsonIgnore
+    public boolean isOverridden() {
+        return !replaced.isEmpty() || !inForce.path("password").equals(defined.path("password"));
+    }
+
+    private static String user(JsonNode line) {
+        return line.asText().split(":", 2)[0];
+    }
+
+    /** Returns the key that can stand for a filter, or an empty string. A filter with a condition has none. */
+    static String keyOf(SettingsLayer.Filter filter) {
+        JsonNode entry = ConfigJson.toJson(filter.written());
+        JsonNode auth = entry.path("auth");
+        if (entry.size() > 1 || auth.has("client-ca")) {
+            return "";
+        }
+        if (auth.isObject()) {
+            return auth.has("users") ? "password" : "login";
+        }
+        return entry.has("allow") ? "allow" : "";
+    }
+
+    /** Omits a key for which there are several filters, because a client has to pass each of them. */
+    private static ObjectNode keys(SettingsLayer layer) {
+        ObjectNode keys = Json.object();
+        for (String key : KEYS) {
+            JsonNode entries = ConfigJson.toJson(
+                            layer.withFilters(filter -> keyOf(filter).equals(key))
+                                    .written())
+                    .path(SettingsLayer.FILTERS);
+            if (entries.size() == 1) {
+                keys.set(key, value(entries.get(0)));
+            }
+        }
+        return keys;
+    }
+
+    private static JsonNode value(JsonNode entry) {
+        if (!(entry.get("auth") instanceof ObjectNode auth)) {
+            return entry.path("allow");
+        }
+        if (auth.has("login")) {
+            return auth.set("name", auth.remove("login"));
+        }
+        ArrayNode lines = auth.arrayNode();
+        auth.path("users").forEachEntry((user, hash) -> lines.add(user + ":" + hash.asText()));
+        return lines;
+    }
+}

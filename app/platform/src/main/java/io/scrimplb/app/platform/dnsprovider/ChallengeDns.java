@@ -1,0 +1,224 @@
+package io.scrimplb.app.platform.dnsprovider;
+
+import io.scrimplb.app.platform.dnsprovider.DnsLookups.Answer;
+import io.scrimplb.app.model.schema.HostPort;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Locates and creates the TXT record for an ACME challenge (RFC 8555, 8.4), and waits until the CA can see it. Methods
+ * may block for minutes. Exception messages are single lines without secrets. Thread-safe.
+ */
+public final class ChallengeDns {
+    private static final Logger log = LoggerFactory.getLogger(ChallengeDns.class);
+
+    private static final Duration LOOKUP_LIMIT = Duration.ofMinutes(1);
+    private static final Duration PROVIDER_LIMIT = Duration.ofMinutes(5);
+
+    /**
+     * How long to wait for a challenge record when using the cluster's built-in name servers. The record normally
+     * appears in about a second, so a timeout indicates a missing DNS delegation.
+     */
+    private static final Duration BUILT_IN_LIMIT = Duration.ofMinutes(1);
+
+    private static final Duration PAUSE = Duration.ofSeconds(2);
+
+    /**
+     * How much longer to wait after our own queries have found the record. With anycast DNS, many servers share one
+     * address, and the CA may reach one that does not have the record yet.
+     */
+    private static final Duration SPREADING = Duration.ofSeconds(5);
+
+    private static final int MAX_ALIASES = 8;
+    private static final int MAX_NAME_SERVERS = 13;
+
+    /**
+     * Specifies where DNS-01 records are created.
+     *
+     * @param provider the DNS provider, or empty for the cluster's own name servers
+     * @param zone the configured zone, if any. Other zones are discovered through DNS
+     * @param resolvers the resolvers to query, or empty for the system resolvers
+     */
+    public record Settings(Optional<DnsProvider> provider, Optional<String> zone, List<HostPort> resolvers) {}
+
+    /** A clock that tests can replace. */
+    interface Time {
+        default long nanos() {
+            return System.nanoTime();
+        }
+
+        default void sleep(Duration time) throws InterruptedException {
+            TimeUnit.NANOSECONDS.sleep(time.toNanos());
+        }
+    }
+
+    private final Supplier<TxtStore> store;
+    private final boolean builtIn;
+    private final Optional<String> configuredZone;
+    private final DnsLookups lookups;
+    private final Time time;
+
+    /**
+     * Creates an instance from the settings.
+     *
+     * @param ownServers supplies the cluster's own name servers; not called before the first challenge
+     */
+    public static ChallengeDns of(Settings config, Supplier<TxtStore> ownServers) {
+        Optional<TxtStore> provider = config.provider().map(ProviderStore::open);
+        Supplier<List<HostPort>> resolvers = () ->
+                config.resolvers().isEmpty() ? DnsLookups.resolversIn(Path.of("/etc/resolv.conf")) : config.resolvers();
+        return new ChallengeDns(
+                () -> provider.orElseGet(ownServers),
+                provider.isEmpty(),
+                config.zone(),
+                new DnsLookups(resolvers, DnsClient::ask),
+                new Time() {});
+    }
+
+    ChallengeDns(
+            Supplier<TxtStore> store, boolean builtIn, Optional<String> configuredZone, DnsLookups lookups, Time time) {
+        this.store = store;
+        this.builtIn = builtIn;
+        this.configuredZone = configuredZone;
+        this.lookups = lookups;
+        this.time = time;
+    }
+
+    /**
+     * Determines the name and zone of a challenge's TXT record, following any CNAME chain that starts at {@code name}.
+     *
+     * @param permitted tests whether the record may be created at the end of the chain. This check is needed because a
+     *     CNAME can point into somebody else's domain
+     */
+    public TxtRecord locate(String name, String value, Predicate<String> permitted) throws IOException {
+        long start = time.nanos();
+        String target = name;
+        Optional<String> alias = aliasOf(name);
+        for (int followed = 0; alias.isPresent(); followed++) {
+            if (followed == MAX_ALIASES || hasPassed(LOOKUP_LIMIT, start)) {
+                throw new IOException("the CNAME chain of " + name + " loops or is too long; correct the records");
+            }
+            target = alias.get();
+            alias = aliasOf(target);
+        }
+        if (!target.equals(name) && !permitted.test(target)) {
+            throw new IOException(name + " is a CNAME for " + target
+                    + ", which is outside the domains of the backend's token; use a token that includes the"
+                    + " CNAME's target, or remove the CNAME");
+        }
+        return new TxtRecord(zoneOf(target, start), target, value);
+    }
+
+    /**
+     * Returns the target of the CNAME record at {@code name}, or empty if there is none.
+     *
+     * <p>With an external DNS provider, wildcard CNAMEs such as {@code *.example.com} are ignored. Wildcards apply only
+     * to names without records, and we are about to create a TXT record at {@code name}.
+     */
+    private Optional<String> aliasOf(String name) throws IOException {
+        Optional<String> alias = lookups.alias(name);
+        String wildcard = "*" + name.substring(name.indexOf('.'));
+        return alias.isPresent() && !builtIn && alias.equals(lookups.alias(wildcard)) ? Optional.empty() : alias;
+    }
+
+    private String zoneOf(String name, long start) throws IOException {
+        if (configuredZone.isPresent() && ("." + name).endsWith("." + configuredZone.get())) {
+            return configuredZone.get();
+        }
+        for (String zone = name; !hasPassed(LOOKUP_LIMIT, start); zone = zone.substring(zone.indexOf('.') + 1)) {
+            if (lookups.isZone(zone)) {
+                return zone;
+            }
+            if (!zone.contains(".")) {
+                break;
+            }
+        }
+        throw new IOException("no zone in DNS contains " + name + "; check the name, or set acme.dns.resolvers");
+    }
+
+    /** Creates the record. Changes are serialized, because a provider may lock the zone during a change. */
+    public synchronized void add(TxtRecord record) throws IOException {
+        try {
+            store.get().add(record);
+        } catch (IOException e) {
+            throw new IOException(
+                    "the DNS provider cannot create " + record.name() + " in the zone " + record.zone() + ": "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Deletes the record. A failure is retried once, because nothing else would clean the record up. */
+    public void remove(TxtRecord record) throws IOException, InterruptedException {
+        try {
+            removeOnce(record);
+        } catch (IOException e) {
+            time.sleep(PAUSE);
+            removeOnce(record);
+        }
+    }
+
+    private synchronized void removeOnce(TxtRecord record) throws IOException {
+        store.get().remove(record);
+    }
+
+    /**
+     * Waits until the record is visible on the zone's name servers.
+     *
+     * <p>Servers that ignore our first query are skipped, since a firewall may be in the way. If no server answers, the
+     * recursive resolvers are polled instead.
+     */
+    public void await(TxtRecord record) throws IOException, InterruptedException {
+        long start = time.nanos();
+        Duration limit = builtIn ? BUILT_IN_LIMIT : PROVIDER_LIMIT;
+        List<String> pending = new ArrayList<>(lookups.nameServers(record.zone()).stream()
+                .limit(MAX_NAME_SERVERS)
+                .toList());
+        Set<String> answering = new HashSet<>();
+        while (!hasPassed(limit, start)) {
+            time.sleep(PAUSE);
+            for (Iterator<String> iterator = pending.iterator(); iterator.hasNext() && !hasPassed(limit, start); ) {
+                String server = iterator.next();
+                Answer answer = lookups.atNameServer(server, record);
+                if (answer != Answer.NONE) {
+                    answering.add(server);
+                }
+                if (answer == Answer.PRESENT || !answering.contains(server)) {
+                    iterator.remove();
+                }
+            }
+            if (pending.isEmpty() && (!answering.isEmpty() || lookups.atResolvers(record))) {
+                time.sleep(SPREADING);
+                return;
+            }
+        }
+        pending.retainAll(answering);
+        if (!pending.isEmpty()) {
+            throw new IOException(
+                    "the name server " + pending.get(0) + " does not have the TXT record " + record.name() + " after "
+                            + limit.toSeconds() + " s; "
+                            + (builtIn
+                                    ? "delegate that name to the load balancers on which dns.address is set"
+                                    : "check that acme.dns names the provider of the zone " + record.zone()));
+        }
+        log.warn(
+                "the TXT record {} cannot be checked from this machine; asking the CA to validate it anyway",
+                record.name());
+    }
+
+    private boolean hasPassed(Duration limit, long startNanos) {
+        return time.nanos() - startNanos >= limit.toNanos();
+    }
+}

@@ -1,0 +1,60 @@
+package io.scrimplb.app.platform.dnsprovider;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.scrimplb.io.Json;
+import java.io.IOException;
+import java.util.List;
+
+/** Manages DNS records through Cloudflare's API v4. See "DNS Records" and "Zones" at developers.cloudflare.com/api. */
+record CloudflareStore(JsonApi api) implements RecordListStore {
+    /** The TTL value that means "automatic". Cloudflare requires it for proxied records. */
+    private static final long AUTOMATIC = 1;
+
+    private record Zone(String id, String name) {}
+
+    @Json.EmptyIfMissing
+    private record DnsRecord(
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) String id,
+            String type,
+            String name,
+            String content,
+            long ttl,
+            boolean proxied) {}
+
+    @Override
+    public long minTtlSeconds() {
+        return 60;
+    }
+
+    @Override
+    public Listing list(String zone, String name, String type, long ttlSeconds) throws IOException {
+        String records = "/zones/" + zoneId(zone) + "/dns_records";
+        List<DnsRecord> all = api.list(records + "?name=" + name + "&per_page=200", "result", DnsRecord.class).stream()
+                .filter(record -> record.name().equalsIgnoreCase(name))
+                .toList();
+        boolean text = type.equals("TXT");
+        // If an existing record uses Cloudflare's proxy, new records must use it too. An unproxied record would reveal
+        // a load balancer's real address.
+        boolean proxied = !text && all.stream().anyMatch(DnsRecord::proxied);
+        List<Entry> entries = all.stream()
+                .filter(record -> record.type().equals(type))
+                .map(record -> new Entry(record.id(), record.content(), proxied || record.ttl() == ttlSeconds))
+                .toList();
+        return new Listing(
+                records,
+                entries,
+                "PATCH",
+                value -> new DnsRecord(
+                        "", type, name, text ? '"' + value + '"' : value, proxied ? AUTOMATIC : ttlSeconds, proxied));
+    }
+
+    private String zoneId(String zone) throws IOException {
+        for (Zone found : api.list("/zones?name=" + zone, "result", Zone.class)) {
+            if (found.name().equalsIgnoreCase(zone)) {
+                return found.id();
+            }
+        }
+        throw new IOException("the Cloudflare token has no access to the zone " + zone
+                + "; give the token the permissions Zone Read and DNS Edit for that zone");
+    }
+}

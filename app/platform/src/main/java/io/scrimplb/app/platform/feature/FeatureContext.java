@@ -1,0 +1,236 @@
+package io.scrimplb.app.platform.feature;
+
+import io.scrimplb.app.platform.admin.Resource;
+import io.scrimplb.app.platform.config.application.AnnouncementCodec;
+import io.scrimplb.app.platform.metrics.Metrics;
+import io.scrimplb.app.platform.process.PlatformProblem;
+import io.scrimplb.app.platform.process.Problems;
+import io.scrimplb.app.model.application.Announcement;
+import io.scrimplb.app.model.problem.Problem;
+import io.scrimplb.io.FailureLog;
+import io.scrimplb.membership.EventFanOut;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberDocument;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MembershipEvents;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Collects the resources, checks and listeners that features register when they open. The order of registration is
+ * preserved. Thread-safe.
+ */
+public final class FeatureContext {
+    private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
+    private static final Duration CATCH_UP_POLL = Duration.ofMillis(10);
+
+    private final List<Resource> resources = new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<Problem>>> problemSources = new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
+    private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
+    private final List<Function<String, CompletableFuture<Boolean>>> sharedTables = new CopyOnWriteArrayList<>();
+    private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>(List.of(new AnnouncementReader()));
+    private final FailureLog eventFailures = new FailureLog("cluster events");
+    private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> checks = new CopyOnWriteArrayList<>();
+    private final List<Feature> examined = new CopyOnWriteArrayList<>();
+    private final FailureLog failures = new FailureLog("listing problems");
+    private final Problems problems = new Problems();
+    private final Metrics metrics = new Metrics();
+
+    /** Returns the registry in which features register their meters. */
+    public Metrics metrics() {
+        return metrics;
+    }
+
+    /** Adds resources to the admin API. */
+    public void addResources(List<Resource> added) {
+        resources.addAll(added);
+    }
+
+    /**
+     * Registers a source of problems. The problems appear in {@code scrimp status}, {@code scrimp doctor}, the console
+     * and alerts.
+     *
+     * @param source supplies the current problems, and can be a {@link Problems} instance. It may be called on any
+     *     thread and must not block
+     */
+    public void addProblems(Supplier<List<Problem>> source) {
+        problemSources.add(() -> {
+            try {
+                return source.get();
+            } catch (RuntimeException | LinkageError e) {
+                failures.add(e);
+                return List.of(PlatformProblem.PROBLEM_LIST_INCOMPLETE.of());
+            }
+        });
+    }
+
+    /**
+     * Registers a feature whose {@link Feature#examine} method is called by {@code scrimp doctor}. Problems found in
+     * this way do not trigger alerts.
+     */
+    public void addExamination(Feature feature) {
+        examined.add(feature);
+    }
+
+    /** Runs the registered features' checks for {@code scrimp doctor}, and returns the problems found. Blocks. */
+    public List<Problem> examine() {
+        return examined.stream().flatMap(feature -> feature.examine().stream()).toList();
+    }
+
+    /**
+     * Adds a periodic check, for problems that can be detected only by polling.
+     *
+     * @param check runs about once a second on a shared thread, so it must be quick
+     */
+    public void addCheck(Runnable check) {
+        checks.add(check);
+    }
+
+    /** Runs the checks registered with {@link #addCheck}. */
+    public void runChecks() {
+        checks.forEach(failures::run);
+    }
+
+    /**
+     * Adds a readiness check.
+     *
+     * @param check supplies the reasons why {@code /readyz} should currently fail. It may be called on any thread and
+     *     must not block
+     */
+    public void addReadinessCheck(Supplier<List<String>> check) {
+        readinessChecks.add(check);
+    }
+
+    /**
+     * Adds a readiness check that fails until a feature has received the current state from the other load balancers.
+     * After startup or a process pause, client requests wait up to a few seconds for this check to pass.
+     *
+     * @param check supplies the reasons why the feature is not up to date, or an empty list if it is
+     */
+    public void addCatchUpCheck(Supplier<List<String>> check) {
+        catchUpChecks.add(check);
+        addReadinessCheck(check);
+    }
+
+    /** Registers a table that clients wait for; see {@link #hasSavedStateOf}. */
+    public void addSharedTable(Function<String, CompletableFuture<Boolean>> hasSavedEntriesOf) {
+        sharedTables.add(hasSavedEntriesOf);
+    }
+
+    /** Tells whether all tables that clients wait for have fetched and saved the entries of the peer with this member ID. */
+    public CompletableFuture<Boolean> hasSavedStateOf(String peer) {
+        return sharedTables.stream()
+                .map(table -> table.apply(peer))
+                .reduce(
+                        CompletableFuture.completedFuture(true),
+                        (all, next) -> all.thenCombine(next, Boolean::logicalAnd));
+    }
+
+    /** Returns whether all checks registered with {@link #addCatchUpCheck} pass. */
+    public boolean isCaughtUp() {
+        return all(catchUpChecks).isEmpty();
+    }
+
+    /**
+     * Wraps API resources so that changes wait until this load balancer has received the shared state from its peers.
+     * The wait lasts at most 5 seconds. GET requests never wait.
+     *
+     * <p>A change made too early could get an older timestamp than the peers' latest change, and would then be
+     * overwritten.
+     */
+    public List<Resource> afterCatchUp(List<Resource> changing) {
+        return changing.stream()
+                .map(resource -> resource.method().equals("GET")
+                        ? resource
+                        : new Resource(resource.method(), resource.path(), resource.access(), request -> {
+                            awaitCatchUp();
+                            return resource.handler().answer(request);
+                        }))
+                .toList();
+    }
+
+    private void awaitCatchUp() {
+        long end = System.nanoTime() + CATCH_UP_WAIT.toNanos();
+        while (!isCaughtUp()
+                && System.nanoTime() - end < 0
+                && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(CATCH_UP_POLL.toNanos());
+        }
+    }
+
+    /**
+     * Adds a listener for events between backends and load balancers. Use {@code Peers} for events among load
+     * balancers.
+     */
+    public void addListener(MembershipEvents listener) {
+        listeners.add(listener);
+    }
+
+    /**
+     * Adds a reload listener.
+     *
+     * @param listener called after each attempt to reload the configuration; must not block
+     */
+    public void onReload(Runnable listener) {
+        reloadListeners.add(listener);
+    }
+
+    /** Runs the listeners of {@link #onReload}. */
+    public void reloaded() {
+        reloadListeners.forEach(Runnable::run);
+    }
+
+    public List<Resource> resources() {
+        return List.copyOf(resources);
+    }
+
+    /**
+     * Returns the current problems from all sources. An ongoing problem keeps the timestamp with which it was first
+     * reported.
+     */
+    public List<Problem> problems() {
+        problems.set(all(problemSources));
+        return problems.get();
+    }
+
+    /** Returns the failure reasons from all readiness checks. */
+    public List<String> notReady() {
+        return all(readinessChecks);
+    }
+
+    /** Returns a listener that forwards each event to all registered listeners. */
+    public MembershipEvents listeners() {
+        return new EventFanOut(listeners, eventFailures::run);
+    }
+
+    /** Parses each announcement once for all listeners. */
+    private final class AnnouncementReader implements MembershipEvents {
+        @Override
+        public void documentChanged(Member member, MemberDocument document, MemberFacts facts) {
+            Announcement announcement = AnnouncementCodec.decode(document, facts.claims());
+            for (MembershipEvents listener : listeners) {
+                if (listener instanceof AnnouncementEvents events) {
+                    eventFailures.run(() -> events.announced(member, announcement, facts));
+                }
+            }
+        }
+    }
+
+    private static <T> List<T> all(List<Supplier<List<T>>> sources) {
+        // Use a plain loop. This code runs every second even in an idle process, and creating a stream for each source
+        // would account for most of its cost.
+        List<T> all = new ArrayList<>();
+        for (Supplier<List<T>> source : sources) {
+            all.addAll(source.get());
+        }
+        return List.copyOf(all);
+    }
+}

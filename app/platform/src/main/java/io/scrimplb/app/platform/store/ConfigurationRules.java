@@ -1,0 +1,38 @@
+package io.scrimplb.app.platform.store;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Interprets and validates documents for the configuration store. Validation runs on the store's thread and must not
+ * block.
+ */
+public interface ConfigurationRules {
+
+    /**
+     * Validates a whole configuration before a change is accepted.
+     *
+     * @return one line per problem, each naming its document; empty if the configuration is valid
+     */
+    List<String> problems(Configuration candidate);
+
+    /**
+     * Returns the problems that {@code candidate} has and {@code current} does not. Existing problems do not block a
+     * change, so that they can be fixed one at a time.
+     */
+    default List<String> newProblems(Configuration current, Configuration candidate) {
+        List<String> problems = new ArrayList<>(problems(candidate));
+        if (!problems.isEmpty()) {
+            problems.removeAll(problems(current));
+        }
+        return problems;
+    }
+
+    /**
+     * Waits up to a few seconds for the current configuration to take effect. Returns false on timeout. Blocking is
+     * safe, because this method never runs on the store's thread.
+     */
+    default boolean awaitInForce() {
+        return true;
+    }
+}

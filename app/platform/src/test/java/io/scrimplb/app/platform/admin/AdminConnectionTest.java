@@ -1,0 +1,151 @@
+package io.scrimplb.app.platform.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.scrimplb.app.platform.admin.AdminServer.AdminPipeline;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Deadlines and limits of connections, with a clock set by the test. */
+class AdminConnectionTest {
+    private final AdminPipeline pipeline = new AdminPipeline(new AdminHandler(
+            new Authentication(
+                    null,
+                    Caller.SOCKET,
+                    List::of,
+                    new FailedLoginLimiter(Runnable::run, System::nanoTime),
+                    InstantSource.system()),
+            null,
+            new ResourceTable(List.of(
+                    new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
+                    new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())))),
+            Optional::empty,
+            false));
+    private final EmbeddedChannel connection = new Connection("192.0.2.1");
+
+    private final class Connection extends EmbeddedChannel {
+        private final String client;
+
+        Connection(String client) {
+            super(false, false);
+            this.client = client;
+            pipeline().addLast(pipeline);
+            try {
+                register();
+            } catch (Exception e) {
+                throw new IllegalStateException(e);
+            }
+        }
+
+        @Override
+        protected SocketAddress remoteAddress0() {
+            return new InetSocketAddress(client, 1234);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        connection.finishAndReleaseAll();
+    }
+
+    @Test
+    void aSlowRequestHasADeadlineAsAWhole() {
+        connection.freezeTime();
+        long steps = 10;
+        for (int i = 1; i < steps; i++) {
+            send("G");
+            pass(AdminConnection.STEP.dividedBy(steps));
+        }
+        assertThat(connection.isOpen()).isTrue();
+        pass(AdminConnection.STEP.dividedBy(steps));
+        assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void otherMachinesTakeNoSlotsOfThisOne() {
+        EmbeddedChannel local = new Connection("127.0.0.1");
+        List<EmbeddedChannel> others = new ArrayList<>();
+        for (int i = 0; i <= ConnectionLimits.MAX_REMOTE; i++) {
+            others.add(new Connection("198.51.100." + i));
+        }
+
+        assertThat(local.isOpen()).isTrue();
+        assertThat(connection.isOpen()).as("the oldest").isFalse();
+        assertThat(others.stream().filter(EmbeddedChannel::isOpen)).hasSize(ConnectionLimits.MAX_REMOTE);
+        others.forEach(EmbeddedChannel::finishAndReleaseAll);
+        local.finishAndReleaseAll();
+    }
+
+    @Test
+    void oneSourceCannotTakeAllSlots() {
+        List<EmbeddedChannel> others = new ArrayList<>();
+        for (int i = 0; i < ConnectionLimits.MAX_REMOTE; i++) {
+            others.add(new Connection("198.51.100.1"));
+        }
+
+        assertThat(connection.isOpen()).isTrue();
+        assertThat(others.stream().filter(EmbeddedChannel::isOpen)).hasSize(ConnectionLimits.MAX_REMOTE_PER_SOURCE);
+        others.forEach(EmbeddedChannel::finishAndReleaseAll);
+    }
+
+    @Test
+    void anIdleConnectionStaysOpenForAWhile() {
+        connection.freezeTime();
+        send("GET /healthz HTTP/1.1\r\n\r\n");
+        pass(AdminConnection.IDLE.minusMillis(1));
+        send("GET /healthz HTTP/1.1\r\n\r\n");
+        pass(AdminConnection.IDLE.minusMillis(1));
+        assertThat(connection.isOpen()).isTrue();
+        pass(Duration.ofMillis(1));
+        assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void slowBodiesAreLimitedAndANewOneIsAlwaysServed() {
+        String begin = "PUT /thing HTTP/1.1\r\nContent-Length: 5\r\n\r\nhell";
+        send(begin);
+        List<EmbeddedChannel> others = new ArrayList<>();
+        for (int i = 0; i < ConnectionLimits.MAX_RECEIVING; i++) {
+            EmbeddedChannel other = new Connection("198.51.100.1");
+            other.writeInbound(Unpooled.copiedBuffer(begin, StandardCharsets.US_ASCII));
+            others.add(other);
+        }
+
+        assertThat(connection.isOpen()).as("another client").isTrue();
+        assertThat(others.get(0).isOpen()).as("the oldest of the busiest").isFalse();
+        send("o");
+        assertThat(received()).endsWith("hello\n");
+        others.forEach(EmbeddedChannel::finishAndReleaseAll);
+    }
+
+    /** Everything that was sent to the client since the last call. */
+    private String received() {
+        StringBuilder text = new StringBuilder();
+        for (ByteBuf part = connection.readOutbound(); part != null; part = connection.readOutbound()) {
+            text.append(part.toString(StandardCharsets.US_ASCII));
+            part.release();
+        }
+        return text.toString();
+    }
+
+    private void send(String bytes) {
+        connection.writeInbound(Unpooled.copiedBuffer(bytes, StandardCharsets.US_ASCII));
+    }
+
+    private void pass(Duration time) {
+        connection.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS);
+        connection.runScheduledPendingTasks();
+    }
+}

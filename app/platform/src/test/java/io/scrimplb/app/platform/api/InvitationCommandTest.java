@@ -1,0 +1,23 @@
+package io.scrimplb.app.platform.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.platform.config.TlsConfig;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class InvitationCommandTest {
+    @Test
+    void theEmailAddressIsQuotedForTheShell() {
+        var ordering = new TlsConfig.Ordering(Optional.of("o'$hea@example.com"), Optional.empty());
+
+        assertThat(CredentialResources.acmeFlag(ordering)).isEqualTo(" --acme 'o'\\''$hea@example.com'");
+    }
+
+    @Test
+    void aClusterWithAnotherCaIsNotSentToLetsEncrypt() {
+        var ordering = new TlsConfig.Ordering(Optional.of("me@example.com"), Optional.of("ca.internal"));
+
+        assertThat(CredentialResources.acmeFlag(ordering)).isEmpty();
+    }
+}

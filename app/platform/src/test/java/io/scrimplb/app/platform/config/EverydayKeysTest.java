@@ -1,0 +1,128 @@
+package io.scrimplb.app.platform.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.platform.config.application.ApplicationLabels;
+import io.scrimplb.app.platform.config.settings.ApplicationDefaults;
+import io.scrimplb.app.model.application.Application;
+import io.scrimplb.app.model.application.ApplicationOptions;
+import io.scrimplb.app.model.application.ApplicationProtocol;
+import io.scrimplb.app.model.schema.ConfigException;
+import io.scrimplb.proxy.spec.AllowSpec;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The everyday keys protect as the filters do that they stand for. */
+final class EverydayKeysTest {
+    private static final String HASH = "$apr1$rfxpN3Vi$cbVxIMrEBfobWLmHO9hAP.";
+
+    @TempDir
+    private Path directory;
+
+    private Loading application(String keys) {
+        return Loading.text(directory, "a.yaml", "applications: [{name: a, " + keys + "}]");
+    }
+
+    private static Application first(Loading loading) throws ConfigException {
+        return loading.load().config().backend().applications().get(0);
+    }
+
+    @Test
+    void theyEqualTheirFiltersWithAccessControlFirst() throws Exception {
+        Application keys = first(application(
+                "redirect: /b, filters: [{deny: 10.0.0.1}], password: 'anna:" + HASH + "', allow: private"));
+        Application filters = first(application("filters: [{allow: private}, {auth: {users: {anna: " + HASH
+                + "}}}, {deny: 10.0.0.1}, {respond: {status: 308, location: /b}}]"));
+
+        assertThat(keys.options().settings()).isEqualTo(filters.options().settings());
+    }
+
+    @Test
+    void defaultsAddUpAndARedefinitionKeepsThem() throws Exception {
+        ScrimpConfig config = Loading.text(
+                        directory, "a.yaml", "{allow: 10.0.0.0/8, applications: [{name: a, port: 1, allow: 10.0.0.1}]}")
+                .with("SCRIMP_APPLICATIONS", "[{\"name\": \"a\", \"port\": 2}]")
+                .load()
+                .config();
+
+        assertThat(config.loadBalancer()
+                        .defaults()
+                        .of(config.backend().applications().get(0))
+                        .orElseThrow()
+                        .filters())
+                .containsExactly(new AllowSpec(List.of("10.0.0.0/8")), new AllowSpec(List.of("10.0.0.1")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "'password': null",
+                "'password': []",
+                "'password': 'hunter2'",
+                "'password': 'anna:hunter2'",
+                "'password': {'anna': 'hunter2'}",
+                "'login': null",
+                "'login': {}",
+                "'login': {'name': 'sso', 'emails': []}",
+                "'allow': null",
+                "'allow': 'file:/etc/passwd'",
+                "'header': 'hunter2'"
+            })
+    void anInvalidValueInADocumentClosesTheApplicationWithoutBeingQuoted(String key) {
+        String text = "{" + key.replace('\'', '"') + "}";
+        for (var documents :
+                List.of(Map.of("applications", Map.of("a", text)), Map.of("defaults", Map.of("applications", text)))) {
+            SharedConfigReader.Result result = SharedConfigReader.read(documents);
+
+            assertThat(result.problems()).singleElement().asString().doesNotContain("hunter2");
+            assertThat(ApplicationDefaults.BUILT_IN.with(result.config()).of(Application.named("a")))
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void onlyAllowWorksWithoutHttp() {
+        assertThat(application("address: 'tcp://db:5432', listen-port: 5432, allow: private, login: sso")
+                        .problems())
+                .singleElement()
+                .asString()
+                .contains("login: works only with HTTP");
+    }
+
+    @Test
+    void aUrlNamesTheProtocolThePortAndTheServer() throws Exception {
+        Application nas = first(application("address: 'https://nas.lan/'"));
+
+        assertThat(nas.protocol()).isEqualTo(ApplicationProtocol.HTTPS);
+        assertThat(nas.applicationPort()).isEqualTo(443);
+        assertThat(nas.options().backendTls()).isEqualTo(new ApplicationOptions.BackendTls(null, "nas.lan", false));
+        assertThat(application("address: 'https://nas.lan', protocol: http").problems())
+                .singleElement()
+                .asString()
+                .contains("scheme differs");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "host, domains",
+        "rule, domains",
+        "url, domains",
+        "auth, password",
+        "whitelist, allow",
+        "headers, header"
+    })
+    void aMistakenLabelGetsTheRightOne(String wrong, String right) {
+        assertThatThrownBy(() -> ApplicationLabels.read("a", Map.of("name", "a", "port", "80", wrong, "x")))
+                .isInstanceOfSatisfying(
+                        ConfigException.class,
+                        bad -> assertThat(bad.problems().toString())
+                                .containsAnyOf("scrimp." + right + "=", '"' + right + '"'));
+    }
+}
