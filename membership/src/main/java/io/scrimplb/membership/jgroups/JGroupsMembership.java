@@ -164,7 +164,7 @@ public final class JGroupsMembership implements Membership {
             SeedProvider seeds,
             MembershipEvents events)
             throws MembershipException {
-        StartChecks.lookUpHostName(SafeMessages::install).ifPresent(LOG::warn);
+        StartChecks.lookUpHostName(SafeMessages::install).ifPresent(log::warn);
         StartChecks.checkBindAddress(spec.bindAddress(), credentials != null);
         // A backend is about to connect. A load balancer may stay alone, and its clients should not wait for this work.
         if (credentials != null && spec.role() == Role.BACKEND) {

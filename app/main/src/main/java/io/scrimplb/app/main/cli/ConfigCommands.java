@@ -138,9 +138,9 @@ record ConfigCommands(CommandContext context) {
                 "",
                 "Anyone who has the secret can do anything in the cluster. To limit what a",
                 "backend may do, invite it instead: scrimp invite --help");
-        return CommandSpecs.runs(spec, () -> {
+        return CommandSpecs.setAction(spec, () -> {
             context.out().println(ClusterSecret.generate().reveal());
-            context.hint("Give this secret to every member: as cluster-secret in its configuration, as"
+            context.printHint("Give this secret to every member: as cluster-secret in its configuration, as"
                     + " SCRIMP_CLUSTER_SECRET, or in a file named by SCRIMP_CLUSTER_SECRET_FILE. This command"
                     + " does not save the secret.");
             return ExitCode.OK;

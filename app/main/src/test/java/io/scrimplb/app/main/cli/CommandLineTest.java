@@ -267,7 +267,7 @@ class CommandLineTest {
 
     @Test
     void validatesAFileAndPrintsWarnings() throws Exception {
-        Path chain = Path.of("core", "src", "test", "resources", "certificates", "rsa.pem");
+        Path chain = Path.of("platform", "src", "test", "resources", "certificates", "rsa.pem");
         Path key = chain.resolveSibling("pkcs1.pem");
         Path file = write(
                 "lb.json",

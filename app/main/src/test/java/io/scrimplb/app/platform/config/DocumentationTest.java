@@ -85,7 +85,7 @@ final class DocumentationTest {
     @MethodSource("pages")
     void everyExampleLoadsAndFitsTheSchemaForEditors(Path page, @TempDir Path directory) throws Exception {
         assumeModules(FLEET);
-        Path authority = Path.of("core", "src", "test", "resources", "certificates", "rsa.pem");
+        Path authority = Path.of("platform", "src", "test", "resources", "certificates", "rsa.pem");
         for (String format : List.of("json", "yaml")) {
             for (String example : blocks(format, Files.readString(page))) {
                 // Some show only the filters of an application.

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The key files were written by OpenSSL 3.0. */
 class PrivateKeysTest {
     static byte[] sample(String name) throws IOException {
-        return Files.readAllBytes(Path.of("core", "src", "test", "resources", "certificates", name));
+        return Files.readAllBytes(Path.of("platform", "src", "test", "resources", "certificates", name));
     }
 
     private static String text(String name) throws IOException {

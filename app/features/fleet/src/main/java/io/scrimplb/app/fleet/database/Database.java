@@ -25,12 +25,12 @@ public final class Database {
      * Keeps the JDBC driver's logger alive. If it were garbage collected, it would be recreated with the default log
      * level.
      */
-    private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
+    private static final Logger driverLog = Logger.getLogger("org.postgresql");
 
     static {
         // Turn off the driver's own logging. It bypasses our log, and only repeats errors that we also receive as
         // exceptions.
-        DRIVER_LOG.setLevel(Level.OFF);
+        driverLog.setLevel(Level.OFF);
     }
 
     private final StoreConfig.Login login;

@@ -423,7 +423,7 @@ public final class Parents implements Feature {
         }
 
         @Override
-        public void reportNotFound(ClusterProblem problem) {
+        public void notFound(ClusterProblem problem) {
             problems.reportNotFound(problem);
         }
     }
@@ -478,7 +478,7 @@ public final class Parents implements Feature {
         }
 
         /** Records why no parent can be found. */
-        synchronized void notFound(ClusterProblem problem) {
+        synchronized void reportNotFound(ClusterProblem problem) {
             missing = missing.map(known -> known.withCauses(List.of(ClusterProblems.toProblem(problem))));
         }
 
