@@ -46,6 +46,16 @@ final class Admin {
         assertThat(process.isAlive()).as(process::report).isTrue();
     }
 
+    double metric(String name) throws IOException {
+        String line = get("/metrics")
+                .body()
+                .lines()
+                .filter(sample -> sample.startsWith(name))
+                .findFirst()
+                .orElseThrow();
+        return Double.parseDouble(line.substring(name.length()));
+    }
+
     JsonNode status() throws IOException {
         return JSON.readTree(get("/api/v1/status").body());
     }

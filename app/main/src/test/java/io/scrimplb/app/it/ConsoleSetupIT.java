@@ -238,7 +238,7 @@ class ConsoleSetupIT {
                 .property("javax.net.ssl.trustStore", "trusted.jks")
                 .environment("STATE_DIRECTORY", directory.resolve("state").toString())
                 .environment("DOCKER_HOST", "unix://" + podman.socket())
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .environment("SCRIMP_ACME_DIRECTORY", pebble.directoryUrl().toString())
                 .environment("SCRIMP_ACME_CA", pebble.roots().toString())
                 .start();

@@ -139,7 +139,7 @@ class ContainerProtectionIT {
     void aBackendNamesTheCommandThatGivesItsContainerAnotherUser() throws Exception {
         up("shop", FIRST, DOMAIN, PASSWORD);
         Site.Balancer balancer = site.balancer(this::configure);
-        Path backendFile = site.backendFile(config -> watchEngine(config.put("cluster-secret", ContainersIT.SECRET)
+        Path backendFile = site.backendFile(config -> watchEngine(config.put("cluster-secret", Site.SECRET)
                 .put("admin-address", "127.0.0.1:" + Ports.any())
                 .putObject("backend-config")));
         rig.scrimp("backend", "-c", backendFile.toString()).start();
@@ -210,7 +210,7 @@ class ContainerProtectionIT {
         up("blog", FIRST, DOMAIN, impatient);
         up("vault", SECOND, "scrimp.domains=vault.test", PASSWORD);
         Site.Balancer balancer = site.balancer(this::configure);
-        Path backendFile = site.backendFile(config -> watchEngine(config.put("cluster-secret", ContainersIT.SECRET)
+        Path backendFile = site.backendFile(config -> watchEngine(config.put("cluster-secret", Site.SECRET)
                 .putObject("backend-config")
                 .put("tunnel", tunnel)));
         Scrimp backend = rig.scrimp("backend", "-c", backendFile.toString()).start();
@@ -305,7 +305,7 @@ class ContainerProtectionIT {
     }
 
     private void configure(ObjectNode config) {
-        config.put("cluster-secret", ContainersIT.SECRET);
+        config.put("cluster-secret", Site.SECRET);
         config.putObject("load-balancer-config")
                 .put("state-dir", directory.resolve("state").toString());
         config.putObject("backend-config").put("application-config-dir", apps.toString());

@@ -29,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Endpoints with addresses of their own, from a file and from a scripted engine. All listen at the same port. */
 class ContainersIT {
-    static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -45,7 +44,7 @@ class ContainersIT {
     @BeforeEach
     void startBalancer() throws IOException {
         site = new Site(rig, directory);
-        balancer = site.balancer(config -> config.put("cluster-secret", SECRET)
+        balancer = site.balancer(config -> config.put("cluster-secret", Site.SECRET)
                 .putObject("load-balancer-config")
                 .put("state-dir", state().toString()));
         listenPort = Ports.listen();
@@ -66,7 +65,7 @@ class ContainersIT {
 
     private void backend(Consumer<ObjectNode> settings, Optional<Path> state) throws Exception {
         Path file = site.backendFile(
-                config -> settings.accept(config.put("cluster-secret", SECRET).putObject("backend-config")));
+                config -> settings.accept(config.put("cluster-secret", Site.SECRET).putObject("backend-config")));
         rig.closing(Backend.start(Site.load(file, Role.BACKEND), state));
     }
 
@@ -120,7 +119,7 @@ class ContainersIT {
         engine.listen();
         endpoint("127.0.0.2");
         engine.run(container("web", "127.0.0.2", port, "scrimp.domains=a.test", "scrimp.listen-port=" + listenPort));
-        Path file = site.backendFile(config -> config.put("cluster-secret", SECRET)
+        Path file = site.backendFile(config -> config.put("cluster-secret", Site.SECRET)
                 .putObject("backend-config")
                 .put("tunnel", "auto")
                 .putObject("docker")

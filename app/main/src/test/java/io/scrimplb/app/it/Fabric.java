@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import io.netty.channel.unix.IntegerUnixChannelOption;
+import io.netty.channel.ChannelOption;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Prerequisite;
@@ -20,6 +22,9 @@ import java.util.concurrent.TimeUnit;
  * load balancer loses its cluster and keeps its applications, as when only the network between members fails.
  */
 final class Fabric implements AutoCloseable {
+    /** Gives a loopback socket the segment size of a real network. */
+    static final ChannelOption<Integer> TCP_MAXSEG = new IntegerUnixChannelOption("TCP_MAXSEG", 6, 2);
+
     /** Where members may stand without a secret. */
     static final String PRIVATE = "10.77.0.";
     /** For documentation (RFC 5737), so as public as an address gets without being anybody's. */

@@ -339,14 +339,14 @@ class FilesIT {
 
         Waiting.until(
                 "the budget has counted their sockets",
-                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.75);
+                () -> balancer.admin().metric("scrimp_memory_budget_used_ratio ") > 0.75);
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
             Waiting.until("a download is complete", () -> download.bytes.get() > size);
         }
-        assertThat(StalledClientsIT.metric(balancer, "scrimp_stalled_connections_closed_total "))
+        assertThat(balancer.admin().metric("scrimp_stalled_connections_closed_total "))
                 .isZero();
-        assertThat(StalledClientsIT.metric(balancer, "scrimp_buffer_memory_bytes "))
+        assertThat(balancer.admin().metric("scrimp_buffer_memory_bytes "))
                 .as("what waits for them")
                 .isGreaterThan(SLOW_DOWNLOADS * 1024);
         Figures.tell("with " + SLOW_DOWNLOADS + " paused downloads", memory.mostKiB() / 1024 + " MB resident");
@@ -366,7 +366,7 @@ class FilesIT {
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.SO_RCVBUF, 16 * 1024)
                 // Loopback has segments of 64 KB, so the kernel would hold megabytes for each client.
-                .option(StalledClientsIT.TCP_MAXSEG, 1400);
+                .option(Fabric.TCP_MAXSEG, 1400);
         List<Download> downloads = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Download download = new Download();

@@ -72,7 +72,7 @@ class OneProcessIT {
     void anotherLoadBalancerReachesTheContainersThroughATunnel() throws Exception {
         engine.run(labelled("web", "web.test"));
         Site.Balancer first = balancer("load-balancer-config", "on");
-        Site.Balancer second = site.balancer(config -> config.put("cluster-secret", ContainersIT.SECRET)
+        Site.Balancer second = site.balancer(config -> config.put("cluster-secret", Site.SECRET)
                 .putObject("load-balancer-config")
                 .put("state-dir", directory.resolve("second").toString()));
 
@@ -280,7 +280,7 @@ class OneProcessIT {
 
     private Site.Balancer balancer(String sectionWithDocker, String tunnel) throws IOException {
         return site.balancer(config -> {
-            config.put("cluster-secret", ContainersIT.SECRET);
+            config.put("cluster-secret", Site.SECRET);
             config.putObject("load-balancer-config")
                     .put("state-dir", directory.resolve("state").toString());
             config.putObject("backend-config")

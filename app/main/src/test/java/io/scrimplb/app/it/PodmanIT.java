@@ -104,12 +104,12 @@ class PodmanIT {
         podman.image("two", APPLICATION.replace("VERSION", "two"));
         Scrimp balancer = rig.scrimp("lb")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .start();
         balancer.awaitLog("load balancer ready");
         rig.scrimp("backend", "--join", "127.0.0.1", "--docker")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .environment("DOCKER_HOST", "unix://" + podman.socket())
                 .start();
         create(podman, "web-1", "one");
@@ -225,12 +225,12 @@ class PodmanIT {
 
         Scrimp backend = rig.scrimp("backend", "--join", "127.0.0.1", "--docker")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .environment("DOCKER_HOST", "unix://" + podman.socket())
                 .start();
         Scrimp balancer = rig.scrimp("lb")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .start();
 
         backend.awaitLog("container inherits is not served: its settings are inherited from its image");
@@ -247,12 +247,12 @@ class PodmanIT {
         podman.create("wiki", "wiki", "--label=scrimp.domains=wiki.test", "--label=scrimp.sleep-after=2s");
         Scrimp balancer = rig.scrimp("lb")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .start();
         balancer.awaitLog("load balancer ready");
         Scrimp backend = rig.scrimp("backend", "--join", "127.0.0.1", "--docker")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .environment("DOCKER_HOST", "unix://" + podman.socket())
                 .start();
         backend.awaitLog("wiki is not running");
@@ -287,12 +287,12 @@ class PodmanIT {
         Rig.Launch launch = rig.scrimp("lb", "--replace")
                 .under(fabric.on("host"))
                 .environment("STATE_DIRECTORY", directory.resolve("state").toString())
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET);
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET);
         Scrimp first = launch.start();
         first.awaitLog("load balancer ready");
         Scrimp backend = rig.scrimp("backend", "--join", "127.0.0.1", "--docker", "--tunnel", "on")
                 .under(fabric.on("host"))
-                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("SCRIMP_CLUSTER_SECRET", Site.SECRET)
                 .environment("DOCKER_HOST", "unix://" + podman.socket())
                 .start();
         backend.awaitLog("wiki is not running");

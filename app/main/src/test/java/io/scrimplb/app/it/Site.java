@@ -25,6 +25,7 @@ import java.util.function.Consumer;
  * seed file.
  */
 final class Site {
+    static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Rig rig;

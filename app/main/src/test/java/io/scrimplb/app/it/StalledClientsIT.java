@@ -51,7 +51,6 @@ class StalledClientsIT {
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final int RECEIVE_BYTES = 4 * 1024;
-    static final ChannelOption<Integer> TCP_MAXSEG = new IntegerUnixChannelOption("TCP_MAXSEG", 6, 2);
     private static final String CLOSED = "scrimp_stalled_connections_closed_total ";
     private static final String TAKEN = "scrimp_buffer_memory_bytes ";
 
@@ -99,7 +98,7 @@ class StalledClientsIT {
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.SO_RCVBUF, RECEIVE_BYTES)
                 // Loopback has segments of 64 KB, so the kernel would hold megabytes for each client.
-                .option(TCP_MAXSEG, 1400)
+                .option(Fabric.TCP_MAXSEG, 1400)
                 .handler(new Stalling());
 
         for (int i = 0; i < MANY; i++) {
@@ -111,11 +110,11 @@ class StalledClientsIT {
         }
 
         Waiting.until("much waits, and takes little more memory than its size", () -> {
-            double waiting = metric(balancer, "scrimp_buffers_waiting_bytes ");
-            return waiting > SCARCE && metric(balancer, TAKEN) < waiting * 1.6;
+            double waiting = balancer.admin().metric("scrimp_buffers_waiting_bytes ");
+            return waiting > SCARCE && balancer.admin().metric(TAKEN) < waiting * 1.6;
         });
         assertServed(MANY);
-        assertThat(metric(balancer, TAKEN)).isPositive().isLessThanOrEqualTo(TAKEN_AT_MOST);
+        assertThat(balancer.admin().metric(TAKEN)).isPositive().isLessThanOrEqualTo(TAKEN_AT_MOST);
         tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
     }
 
@@ -155,17 +154,6 @@ class StalledClientsIT {
                 .lines()
                 .filter(line -> line.startsWith(CLOSED) || line.startsWith("scrimp_buffer"))
                 .toList();
-    }
-
-    static double metric(Site.Balancer balancer, String name) throws IOException {
-        String line = balancer.admin()
-                .get("/metrics")
-                .body()
-                .lines()
-                .filter(sample -> sample.startsWith(name))
-                .findFirst()
-                .orElseThrow();
-        return Double.parseDouble(line.substring(name.length()));
     }
 
     private static void tellBuffers(Site.Balancer balancer, String name) throws IOException {

@@ -84,7 +84,7 @@ class WildcardsIT {
     }
 
     private Site.Balancer start(Site site, String name) throws IOException {
-        return site.balancer(config -> config.put("cluster-secret", ContainersIT.SECRET)
+        return site.balancer(config -> config.put("cluster-secret", Site.SECRET)
                 .put("admin-token", ADMIN_TOKEN)
                 .putObject("load-balancer-config")
                 .put("state-dir", directory.resolve(name).toString()));
