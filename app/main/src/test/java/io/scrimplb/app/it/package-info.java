@@ -5,7 +5,7 @@
  * <p>Tests without a {@link io.scrimplb.testing.Part} tag are the journeys of {@code mvn verify}. They run on loopback, need no
  * root, and assert nothing about speed.
  *
- * <p>{@link io.scrimplb.app.it.Rig} starts and ends the processes, {@link io.scrimplb.app.it.Scrimp} is one of them, and
+ * <p>{@link io.scrimplb.app.it.rig.Rig} starts and ends the processes, {@link io.scrimplb.app.it.rig.Scrimp} is one of them, and
  * the applications behind the backends live in the JVM of the test, so that a backend can be killed while its application
  * lives on.
  */

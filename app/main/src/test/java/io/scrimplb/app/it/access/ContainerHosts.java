@@ -1,0 +1,158 @@
+package io.scrimplb.app.it.access;
+
+import io.scrimplb.app.it.rig.Site;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.hosting.containers.ScriptedEngine;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/**
+ * Stand-ins for the container engines of several machines, and for their resolver. As with Docker, a container gets the
+ * lowest free address of its machine, and {@code NAME} and {@code NAME.web} resolve while it runs. Each container answers
+ * with its name and the path that it received.
+ */
+final class ContainerHosts implements AutoCloseable {
+    private record Running(String address, TestEndpoint server) {}
+
+    private record Created(String machine, String id) {}
+
+    /** The port of all containers. */
+    final int port = RefusingAddress.portForLater();
+
+    private final List<String> machines;
+    private final Path hostsFile;
+    private final Map<String, ScriptedEngine> engines = new HashMap<>();
+    private final Map<String, Created> created = new HashMap<>();
+    private final Map<String, Running> running = new HashMap<>();
+    private final Map<String, String> lastOwners = new HashMap<>();
+    private boolean resolving = true;
+    private int creations;
+
+    ContainerHosts(Path directory, List<String> machines) throws IOException {
+        this.machines = machines;
+        this.hostsFile = directory.resolve("hosts");
+        for (String machine : machines) {
+            engines.put(machine, new ScriptedEngine(Files.createDirectories(directory.resolve(machine))));
+            setEngine(machine, true);
+        }
+        writeHosts();
+    }
+
+    /** For the system property {@code jdk.net.hosts.file}. */
+    Path hostsFile() {
+        return hostsFile;
+    }
+
+    Path socket(String machine) {
+        return engines.get(machine).socket();
+    }
+
+    boolean hasEngine(String machine) {
+        return Files.exists(socket(machine));
+    }
+
+    /** Containers start and stop without the engine's socket too, as they do when a socket proxy is down. */
+    void setEngine(String machine, boolean on) throws IOException {
+        if (!on) {
+            engines.get(machine).close();
+        } else if (!hasEngine(machine)) {
+            engines.get(machine).listen();
+        }
+    }
+
+    void setResolver(boolean on) throws IOException {
+        resolving = on;
+        writeHosts();
+    }
+
+    boolean exists(String name) {
+        return created.containsKey(name);
+    }
+
+    boolean isRunning(String name) {
+        return running.containsKey(name);
+    }
+
+    /** Creates a stopped container, whose name must be free. */
+    void create(String name, String machine, List<String> labels) {
+        String id = name + "-" + ++creations;
+        ObjectNode json = ScriptedEngine.container(name, "", port, labels.toArray(String[]::new));
+        json.put("Id", id).withObject("/State").put("Status", "created");
+        created.put(name, new Created(machine, id));
+        engines.get(machine).run(json);
+    }
+
+    /** Returns whether the container has got an address that another one had last. */
+    boolean start(String name) throws IOException {
+        Created container = created.get(name);
+        String address = IntStream.iterate(2, host -> host + 1)
+                .mapToObj(host -> "127.17." + machines.indexOf(container.machine()) + "." + host)
+                .filter(free -> running.values().stream()
+                        .noneMatch(other -> other.address().equals(free)))
+                .findFirst()
+                .orElseThrow();
+        TestEndpoint server = TestEndpoint.at(
+                new InetSocketAddress(address, port),
+                (request, in, out) -> TestEndpoint.reply(out, name + " " + request.target()));
+        running.put(name, new Running(address, server));
+        writeHosts();
+        setAddress(container, address);
+        engines.get(container.machine()).start(container.id());
+        String previous = lastOwners.put(address, name);
+        return previous != null && !previous.equals(name);
+    }
+
+    void stop(String name) throws IOException {
+        Running stopped = running.remove(name);
+        if (stopped != null) {
+            Created container = created.get(name);
+            engines.get(container.machine()).kill(container.id(), 9);
+            stopped.server().close();
+            writeHosts();
+            setAddress(container, "");
+            engines.get(container.machine()).state(container.id(), "exited", "die");
+        }
+    }
+
+    void remove(String name) throws IOException {
+        stop(name);
+        Created container = created.remove(name);
+        if (container != null) {
+            engines.get(container.machine()).destroy(container.id());
+        }
+    }
+
+    private void setAddress(Created container, String address) {
+        engines.get(container.machine())
+                .change(
+                        container.id(),
+                        json -> json.withObject("/NetworkSettings/Networks/bridge")
+                                .put("IPAddress", address));
+    }
+
+    private void writeHosts() throws IOException {
+        String containers = running.entrySet().stream()
+                .map(entry -> "%s %s %2$s.web\n".formatted(entry.getValue().address(), entry.getKey()))
+                .collect(Collectors.joining());
+        Site.replace(hostsFile, "127.0.0.1 localhost\n" + (resolving ? containers : ""));
+    }
+
+    @Override
+    public void close() throws IOException {
+        for (Running container : running.values()) {
+            container.server().close();
+        }
+        for (ScriptedEngine engine : engines.values()) {
+            engine.close();
+        }
+    }
+}

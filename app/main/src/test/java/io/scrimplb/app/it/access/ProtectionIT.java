@@ -1,0 +1,136 @@
+package io.scrimplb.app.it.access;
+
+import io.scrimplb.app.it.rig.Rig;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Prerequisite;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Subjects real load balancers and a backend to sequences of everyday events and faults, and checks four rules:
+ *
+ * <ol>
+ *   <li>A stranger never gets an answer from an origin or path that the operator has protected and not opened.
+ *   <li>A domain never leads to another application's origin.
+ *   <li>Once things are calm, whatever the status calls ok answers its rightful user at every load balancer.
+ *   <li>Every other route has a problem that names it.
+ * </ol>
+ *
+ * <p>The first two rules have two exemptions: the two seconds in which the product notices that an address has changed
+ * hands (see {@link Strangers}), and a load balancer that has caught up before, but has not yet received a change (see
+ * {@link Intent}).
+ */
+class ProtectionIT {
+    private static final int LENGTH = 24;
+
+    /** @param steps the steps that had been begun when it was seen */
+    private record Violation(String message, List<Step> steps) {
+        String rule() {
+            return message.split(":")[0];
+        }
+    }
+
+    @TempDir
+    Path directory;
+
+    @BeforeEach
+    void requireLinux() {
+        if (!Files.exists(Path.of("/proc/net/tcp"))) {
+            Prerequisite.missing("cutting the links between processes needs the /proc of Linux");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "define a / host open; define b / file open; define b /v1 dotted open; define b /admin label whole; calm;"
+                        + "remove a; delete b /admin",
+                "define a / file open; default file on; invite lb2 reachable; calm;"
+                        + "override a / on lb2; default file off; invite lb1 unreachable"
+            })
+    void protectionHoldsInAFixedSequence(String sequence) throws Exception {
+        assertThat(violation(Step.parse(sequence), true)).isEmpty();
+    }
+
+    /**
+     * Runs new sequences for {@code -Dscrimp.test.minutes}, beginning with {@code -Dscrimp.test.seed}. Instead,
+     * {@code -Dscrimp.test.steps} repeats one sequence, and prints the logs of its processes if it fails.
+     */
+    @Test
+    @Tag(Part.PROTECTION)
+    @Timeout(value = 30, unit = TimeUnit.DAYS)
+    void protectionHoldsInNewSequences() throws Exception {
+        String given = System.getProperty("scrimp.test.steps");
+        if (given != null) {
+            protectionHoldsInAFixedSequence(given);
+            return;
+        }
+        Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("scrimp.test.minutes", 10)));
+        long seed = Long.getLong("scrimp.test.seed", System.currentTimeMillis());
+        do {
+            List<Step> steps = Step.generate(seed, LENGTH);
+            Optional<Violation> violation = violation(steps, true);
+            System.out.println("seed " + seed + ": "
+                    + violation.map(Violation::message).orElse("passed") + "\n    " + Step.text(steps));
+            if (violation.isPresent()) {
+                throw new AssertionError("seed " + seed + ": " + violation.get().message()
+                        + "\nThe shortest sequence that still fails is: " + Step.text(shrink(violation.get())));
+            }
+            seed++;
+        } while (Instant.now().isBefore(end));
+    }
+
+    /** Drops ever smaller runs of steps while the same rule is still broken (delta debugging; Zeller and Hildebrandt, 2002). */
+    private List<Step> shrink(Violation original) throws Exception {
+        List<Step> shortest = original.steps();
+        for (int run = Integer.highestOneBit(shortest.size() / 2); run > 0; run /= 2) {
+            for (int end = shortest.size(); end > 0; end = Math.min(end - run, shortest.size())) {
+                List<Step> shorter = new ArrayList<>(shortest);
+                shorter.subList(Math.max(0, end - run), end).clear();
+                Optional<Violation> again =
+                        violation(shorter, false).filter(found -> found.rule().equals(original.rule()));
+                if (again.isPresent()) {
+                    shortest = again.get().steps();
+                    System.out.println("still fails: " + Step.text(shortest));
+                }
+            }
+        }
+        return shortest;
+    }
+
+    private Optional<Violation> violation(List<Step> steps, boolean withLogs) throws Exception {
+        Rig rig = new Rig();
+        Installation installation = rig.closing(new Installation(rig, Files.createTempDirectory(directory, "")));
+        try {
+            installation.run(steps);
+            rig.finish(false);
+            return Optional.empty();
+        } catch (AssertionError | ConditionTimeoutException failure) {
+            if (withLogs) {
+                installation.performed().forEach(System.out::println);
+                rig.printOutput();
+            }
+            return Optional.of(new Violation(
+                    failure.getMessage().strip(),
+                    steps.subList(0, installation.performed().size())));
+        } finally {
+            rig.finish(true);
+        }
+    }
+}

@@ -1,0 +1,262 @@
+package io.scrimplb.app.it.access;
+
+import io.scrimplb.app.it.rig.HttpClientConnection;
+import io.scrimplb.app.it.rig.Waiting;
+import io.scrimplb.app.it.rig.Ports;
+import io.scrimplb.app.it.rig.Rig;
+import io.scrimplb.app.it.rig.TestEndpoint;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.it.rig.HttpClientConnection.Reply;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A load balancer that cannot know who may see something refuses, and says why. */
+@Tag(Part.SCENARIOS)
+class UnknownProtectionIT {
+    private static final String ALLOW = "\"allow\": \"192.0.2.1\"";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private ContainerHosts containers;
+    private Members members;
+
+    @BeforeEach
+    void startContainers() throws IOException {
+        containers = rig.closing(new ContainerHosts(directory, List.of("lb1")));
+        members = rig.closing(new Members(rig, directory, containers.hostsFile()));
+        for (String name : List.of("aa", "bb")) {
+            containers.create(name, "lb1", List.of());
+            containers.start(name);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"aa", "aa.web"})
+    void theNameOfADeletedContainerDoesNotLeadToTheNextOneAtItsAddress(String host) throws Exception {
+        define("lb1", "blog", "\"address\": \"http://" + host + ":" + containers.port + "\"");
+        members.start("lb1");
+        awaitStatus("lb1", "/", 200);
+
+        containers.remove("aa");
+        containers.stop("bb");
+        containers.start("bb");
+        awaitStatus("lb1", "/", 503);
+        awaitProblem("lb1", "The host " + host + " of blog cannot be resolved");
+
+        containers.create("aa", "lb1", List.of());
+        containers.start("aa");
+        Waiting.routed(members.httpPorts().get("lb1"), "a.test", "aa /");
+    }
+
+    @Test
+    void withoutTheEngineAnAddressIsUsedOnlyUntilAConnectionToItFails() throws Exception {
+        members.config("lb1")
+                .withObject("/load-balancer-config/docker")
+                .put("socket", "unix:" + containers.socket("lb1"));
+        define("lb1", "blog", "\"container\": \"aa\", \"port\": " + containers.port);
+        members.start("lb1");
+        awaitStatus("lb1", "/", 200);
+        containers.setEngine("lb1", false);
+        awaitProblem("lb1", "engine.sock");
+        assertThat(get("lb1", "/").body()).isEqualTo("aa /");
+
+        containers.stop("aa");
+        awaitStatus("lb1", "/", 503);
+        containers.stop("bb");
+        containers.start("bb");
+        containers.start("aa");
+        assertThat(get("lb1", "/").status()).isEqualTo(503);
+
+        containers.setEngine("lb1", true);
+        Waiting.routed(members.httpPorts().get("lb1"), "a.test", "aa /");
+    }
+
+    @Test
+    void aSecondLoadBalancerIsClosedUntilItHasTheFiltersForAllApplications() throws Exception {
+        int tcpPort = Ports.listen();
+        ObjectNode first =
+                members.config("lb1").withObject("/load-balancer-config").put("allow", "192.0.2.1");
+        define("lb1", "blog", server());
+        Files.writeString(
+                members.applications("lb2").resolve("raw.json"),
+                "{\"protocol\": \"tcp\", \"listen-port\": %d, \"address\": \"aa:%d\"}"
+                        .formatted(tcpPort, containers.port));
+        first.put("allowed-listen-ports", "1");
+        members.start("lb1");
+        JsonNode invitation = members.invite("lb2", "lb1");
+        assertThat(invitation.path("warnings").toString())
+                .contains("first copy", "'allow', 'allowed-listen-ports'", "503");
+        members.start("lb2");
+
+        awaitStatus("lb1", "/", 403);
+        awaitProblem("lb2", "The configuration file of lb1 restricts access to all applications with 'allow'");
+        awaitStatus("lb2", "/", 503);
+        assertThat(get("lb2", "/").headers()).containsEntry("x-scrimp-error", "closed");
+        assertThat(forwards(tcpPort)).isFalse();
+
+        members.call("lb1", "PUT", "config/defaults/applications", "{\"filters\": [{\"deny\": \"192.0.2.2\"}]}");
+        assertThat(get("lb2", "/").status()).as("with other shared filters").isEqualTo(503);
+        members.call("lb1", "PUT", "config/defaults/applications", "{" + ALLOW + "}");
+        awaitStatus("lb2", "/", 403);
+        members.call("lb1", "DELETE", "config/defaults/applications", "");
+        awaitStatus("lb2", "/", 503);
+
+        ObjectNode second =
+                members.config("lb2").withObject("/load-balancer-config").put("allow", "127.0.0.1");
+        members.reload("lb2");
+        awaitStatus("lb2", "/", 200);
+        assertThat(forwards(tcpPort)).isTrue();
+        second.remove("allow");
+        members.reload("lb2");
+        awaitStatus("lb2", "/", 200);
+
+        first.put("allow", "192.0.2.3");
+        members.reload("lb1");
+        awaitStatus("lb2", "/", 503);
+        first.remove("allow");
+        members.reload("lb1");
+        awaitStatus("lb1", "/", 200);
+        awaitStatus("lb2", "/", 200);
+    }
+
+    @Test
+    void anInvitedLoadBalancerIsClosedUntilItHasCaughtUpOnce() throws Exception {
+        joinWithoutReachingTheFirst();
+        members.stop("lb2", false);
+        members.start("lb2");
+        assertThat(get("lb2", "/").status()).as("after a restart").isEqualTo(503);
+
+        members.links.repair();
+        awaitStatus("lb2", "/", 403);
+        members.stop("lb1", false);
+        members.stop("lb2", false);
+        members.start("lb2");
+        awaitStatus("lb2", "/", 403);
+    }
+
+    @Test
+    void twoNewLoadBalancersDoNotCatchUpWithEachOtherButCanBeToldToStartAlone() throws Exception {
+        joinWithoutReachingTheFirst();
+        members.wipe("lb1");
+        members.links.repair();
+        members.invite("lb1", "lb2");
+        members.start("lb1");
+        awaitProblem("lb1", "never received the shared settings");
+        assertThat(get("lb1", "/").status()).isEqualTo(503);
+        assertThat(get("lb2", "/").status()).isEqualTo(503);
+
+        Files.delete(Path.of(problems("lb2").replaceFirst("(?s).* delete (\\S+) and restart.*", "$1")));
+        members.stop("lb2", true);
+        members.start("lb2");
+        awaitStatus("lb2", "/", 200);
+        awaitStatus("lb1", "/", 200);
+    }
+
+    private void joinWithoutReachingTheFirst() throws Exception {
+        define("lb2", "blog", server());
+        members.start("lb1");
+        members.call("lb1", "PUT", "config/applications/blog", "{" + ALLOW + "}");
+        members.invite("lb2", "lb1");
+        members.links.cut("lb1", "lb2");
+        members.links.spareNextConnectionOf("lb2");
+        members.start("lb2");
+        assertThat(get("lb2", "/").status()).isEqualTo(503);
+        awaitProblem("lb2", "never received the shared settings");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/admin", "/"})
+    void aClosedRouteIsClosedUnderEverySpellingThatWasProtected(String path) throws Exception {
+        if (!path.equals("/")) {
+            define("lb1", "site", server());
+        }
+        define("lb1", "v1", server() + ", \"paths\": \"/v1\", \"strip-prefix\": true");
+        define("lb1", "admin", server() + ", \"paths\": \"" + path + "\", " + ALLOW);
+        members.start("lb1");
+        List<String> spellings =
+                List.of("/admin", "/ADMIN", "/index.php/admin", "/v1/admin", "/v1/Admin/x", "/v1/index.php/admin");
+        spellings.forEach(spelling -> awaitStatus("lb1", spelling, 403));
+
+        Path file = members.applications("lb1").resolve("admin.json");
+        Files.move(file, file.resolveSibling("admin.bak"));
+        awaitProblem("lb1", "so are the requests that v1 rewrites");
+        members.stop("lb1", true);
+        members.start("lb1");
+        awaitProblem("lb1", "so are the requests that v1 rewrites");
+        for (String spelling : spellings) {
+            assertThat(get("lb1", spelling).status()).as(spelling).isEqualTo(503);
+        }
+        awaitStatus("lb1", "/v1/users", path.equals("/") ? 503 : 200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/", "/cart"})
+    void aClosedRouteLeavesTheOtherServersOfItsDomainAlone(String path) throws Exception {
+        int port = rig.closing(TestEndpoint.named("shop")).port();
+        define("lb1", "shop", "\"port\": " + port + ", \"paths\": \"/shop\", \"strip-prefix\": true");
+        define("lb1", "admin", server() + ", \"paths\": \"" + path + "\", " + ALLOW);
+        members.start("lb1");
+        awaitStatus("lb1", path, 403);
+        Files.delete(members.applications("lb1").resolve("admin.json"));
+        awaitStatus("lb1", path, 503);
+        assertThat(get("lb1", "/shop/cart").body()).isEqualTo("shop");
+    }
+
+    private String server() {
+        return "\"address\": \"aa:" + containers.port + "\"";
+    }
+
+    private void define(String member, String name, String keys) throws IOException {
+        Files.writeString(
+                members.applications(member).resolve(name + ".json"),
+                "{\"domains\": \"a.test\", \"queue-timeout\": \"100ms\", " + keys + "}");
+    }
+
+    private Reply get(String balancer, String path) throws IOException {
+        return HttpClientConnection.get(members.httpPorts().get(balancer), "a.test", path);
+    }
+
+    private static boolean forwards(int tcpPort) throws IOException {
+        try (Socket socket = new Socket("127.0.0.1", tcpPort)) {
+            try {
+                socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                return socket.getInputStream().read() >= 0;
+            } catch (IOException reset) {
+                return false;
+            }
+        }
+    }
+
+    private void awaitStatus(String balancer, String path, int expected) {
+        Waiting.promptly(
+                path + " answers " + expected + " at " + balancer,
+                () -> get(balancer, path).status() == expected);
+    }
+
+    private String problems(String balancer) throws Exception {
+        return members.status(balancer).path("problems").toString();
+    }
+
+    private void awaitProblem(String balancer, String words) {
+        Waiting.promptly("a problem says: " + words, () -> problems(balancer).contains(words));
+    }
+}

@@ -1,0 +1,5 @@
+/** Applications in containers, found by their labels. */
+@NullMarked
+package io.scrimplb.app.it.containers;
+
+import org.jspecify.annotations.NullMarked;

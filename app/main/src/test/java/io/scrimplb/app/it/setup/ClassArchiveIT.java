@@ -1,0 +1,69 @@
+package io.scrimplb.app.it.setup;
+
+import io.scrimplb.app.it.rig.JarOnly;
+import io.scrimplb.app.it.rig.MemoryGroup;
+import io.scrimplb.app.it.rig.Rig;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How {@code jvm-options --archive} writes the class data archive. */
+@Tag(Part.FLOODS)
+@JarOnly
+@Timeout(300)
+class ClassArchiveIT {
+    /** What the manual promises for an upgrade. */
+    private static final long MOST_BYTES = 300L << 20;
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void anArchiveMadeWithRelativePathsWorksInAnotherDirectory() throws Exception {
+        Path jar = Files.copy(Rig.jar(), directory.resolve("program.jar"));
+        List<String> options = java(List.of(), directory, "-jar program.jar jvm-options backend --archive cache");
+        Path other = Files.createDirectory(directory.resolve("other"));
+        Files.write(other.resolve("options"), options);
+
+        assertThat(java(List.of(), other, "@options -Xlog:class+load::none -jar " + jar + " --help"))
+                .filteredOn(line -> line.matches("io\\.scrimplb\\.[\\w.$]+ source: .*"))
+                .isNotEmpty()
+                .allMatch(line -> line.contains("source: shared objects file"));
+    }
+
+    @Test
+    void writingTheArchiveFitsOnASmallMachine() throws Exception {
+        Optional<MemoryGroup> available = MemoryGroup.create(MOST_BYTES);
+        assumeTrue(available.isPresent(), "this user cannot create a memory control group");
+
+        try (MemoryGroup group = available.orElseThrow()) {
+            assertThat(java(group.command(), directory, "-jar " + Rig.jar() + " jvm-options backend --archive cache"))
+                    .anyMatch(option -> option.startsWith("-XX:SharedArchiveFile="));
+        }
+    }
+
+    private static List<String> java(List<String> prefix, Path workingDirectory, String arguments)
+            throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(prefix);
+        command.add(Rig.thisJava().toString());
+        command.addAll(Rig.SMALL_JVM);
+        command.addAll(List.of(arguments.split(" ")));
+        ProcessBuilder builder = new ProcessBuilder(command).directory(workingDirectory.toFile());
+        builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
+        Process process = builder.redirectErrorStream(true).start();
+        List<String> output = process.inputReader().lines().toList();
+        assertThat(process.waitFor()).as("%s", output).isZero();
+        return output;
+    }
+}
